@@ -114,6 +114,13 @@ extern void htable_codec_encode_key(HtableCodec *codec, Datum value, StringInfo 
  */
 extern bool htable_codec_keep(HtableCodec *codec, rc_bytes stored, Datum value, StringInfo out);
 
+/* Can comparisons of a key part with this codec become key ranges?  No bound may be encoded for any other part. */
+static inline bool
+htable_codec_gives_key_ranges(const HtableCodec *codec)
+{
+	return codec->key_order != HTABLE_KEY_OPAQUE && codec->key_order != HTABLE_KEY_BOOL;
+}
+
 /* Are these the bytes that represent NULL in this codec? */
 static inline bool
 htable_codec_is_null(const HtableCodec *codec, rc_bytes in)
@@ -140,6 +147,9 @@ htable_codec_is_java_long(const HtableCodec *codec)
 
 /* Returns the length of the format's unit in microseconds; 1 for integers. */
 extern int64 htable_format_unit(const HtableCodec *codec);
+
+/* Returns the count that is stored as the number 0. */
+extern int64 htable_format_zero(const HtableCodec *codec);
 
 /*
  * Narrows an inclusive range of integers, or of dates or times in the format's units, to those that the format can

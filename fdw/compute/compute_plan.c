@@ -33,7 +33,7 @@ aggregate_argument_column(const Aggref *aggref, Index relid, const HtableMapping
 
 	if (arg == NULL || !IsA(arg, Var) || var->varno != (int) relid || var->varlevelsup > 0 || var->varattno <= 0)
 		return NULL;
-	return mapping->columns[var->varattno - 1];
+	return htable_mapping_column(mapping, var->varattno);
 }
 
 /* Has ANALYZE seen a value in the column that is too large for the endpoint's sums? */
@@ -239,7 +239,7 @@ hbase_can_validate_tested_columns(const RelOptInfo *rel, const Bitmapset *tested
 	{
 		int			attnum = member + FirstLowInvalidHeapAttributeNumber;
 
-		if (attnum <= 0 || !htable_filter_can_validate_column(info->mapping->columns[attnum - 1]))
+		if (attnum <= 0 || !htable_filter_can_validate_column(htable_mapping_column(info->mapping, attnum)))
 			return false;
 	}
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)

@@ -390,7 +390,7 @@ compute_all_aggregates_in_hbase(ForeignScanState *node, AggregateScanState *comp
 		int			attnum = lsecond_int(lfirst(lc));
 
 		if (!compute_one_aggregate_value(compute, linitial_int(lfirst(lc)),
-										 attnum > 0 ? mapping->columns[attnum - 1] : NULL,
+										 attnum > 0 ? htable_mapping_column(mapping, attnum) : NULL,
 										 &slot->tts_values[i], &slot->tts_isnull[i]))
 			return false;
 		i++;
@@ -482,7 +482,7 @@ htable_aggregate_scan_explain(const ForeignScanState *node, ExplainState *es)
 		int			attnum = lsecond_int(lfirst(lc));
 
 		shown = lappend(shown, psprintf("%s(%s)", aggregate_names[linitial_int(lfirst(lc))],
-										attnum > 0 ? mapping->columns[attnum - 1]->name : "*"));
+										attnum > 0 ? htable_mapping_column(mapping, attnum)->name : "*"));
 	}
 	ExplainPropertyList("HBase Aggregates", shown, es);
 	if (!es->analyze)

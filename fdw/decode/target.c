@@ -45,7 +45,7 @@ merge_duplicate_cells(HtableTargetRel *target)
 static void
 add_compared_map_members(HtableTargetRel *target, const HtableMapping *mapping, List *use)
 {
-	HtableColumn *map = mapping->columns[intVal(linitial(use)) - 1];
+	HtableColumn *map = htable_mapping_column(mapping, intVal(linitial(use)));
 
 	target->compared = bms_del_member(target->compared, map->attnum);
 	for (int i = 1; i < list_length(use); i++)

@@ -471,7 +471,7 @@ void
 htable_check_column_adds_no_rows(HtableMigration *migration, AttrNumber attnum)
 {
 	HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
-	HtableColumn *column = mapping != NULL ? mapping->columns[attnum - 1] : NULL;
+	HtableColumn *column = mapping != NULL ? htable_mapping_column(mapping, attnum) : NULL;
 	bool		of_versions = mapping != NULL && mapping->options->shape == HTABLE_SHAPE_VERSIONS;
 
 	if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&

@@ -44,13 +44,6 @@ htable_mapping_or_null_if_invalid(Oid relid)
 
 /* ---- row keys ---- */
 
-/* Can predicates on a key column with this codec narrow a scan? */
-static bool
-key_codec_can_narrow_scan(const HtableCodec *codec)
-{
-	return codec->key_order != HTABLE_KEY_OPAQUE && codec->key_order != HTABLE_KEY_BOOL;
-}
-
 /* Returns the codec that the column would have with format 'canonical', or raises an error. */
 static void *
 make_canonical_codec(void *arg)
@@ -71,7 +64,7 @@ notice_unsearchable_key(const HtableMapping *mapping, HtableColumn *column)
 			 errdetail("A value of type %s has several spellings in encoding \"%s\", "
 					   "so predicates on the column do not narrow a scan.",
 					   format_type_be(column->typid), htable_encoding_name(column->codec->encoding)),
-			 canonical != NULL && key_codec_can_narrow_scan(canonical) ?
+			 canonical != NULL && htable_codec_gives_key_ranges(canonical) ?
 			 errhint("Give the column the option format 'canonical', or the format of the existing keys, such "
 					 "as '00000' or 'YYYYMMDD'. Keys made by Bytes.toBytes() of a number need encoding 'binary'.") :
 			 errhint("Declare existing keys as text or bytea. In a new table, use encoding 'postgres'.")));
@@ -82,7 +75,7 @@ notice_key_column_pitfalls(const HtableMapping *mapping, HtableColumn *column)
 {
 	bool		is_deterministic = !OidIsValid(column->collation) || get_collation_isdeterministic(column->collation);
 
-	if (!key_codec_can_narrow_scan(column->codec))
+	if (!htable_codec_gives_key_ranges(column->codec))
 		notice_unsearchable_key(mapping, column);
 	else if (!is_deterministic ||
 			 (OidIsValid(column->collation) && !column->generated && !column->codec->equality_only &&

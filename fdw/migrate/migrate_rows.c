@@ -259,7 +259,7 @@ any_row_has_or_lacks_cell(const HtableMigration *migration, AttrNumber attnum, b
 	HtableRowSearch search = {
 		htable_migration_mapping(migration), NULL, list_make1_int(attnum), cell_presence_matches, &wanted
 	};
-	HtableColumn *column = search.mapping->columns[attnum - 1];
+	HtableColumn *column = htable_mapping_column(search.mapping, attnum);
 
 	column->codec = htable_codec_make(&raw, BYTEAOID, -1, column->name);
 	column->missing.data = NULL;

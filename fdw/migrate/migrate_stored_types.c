@@ -191,7 +191,8 @@ type_change_affects_column(TypeChange *change, Relation rel)
 		mapping_with_builtin_types(rel), NULL, list_make1_int(change->dependent->attnum),
 		type_change_affects_row, change
 	};
-	const HtableColumn *column = search.mapping != NULL ? search.mapping->columns[change->dependent->attnum - 1] : NULL;
+	const HtableColumn *column = search.mapping != NULL ?
+		htable_mapping_column(search.mapping, change->dependent->attnum) : NULL;
 	Datum		missing;
 
 	if (column == NULL)

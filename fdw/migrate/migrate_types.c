@@ -209,13 +209,13 @@ migrate_missing_option(const OldAndNewTypeScan *comparison, const ColumnTypeChan
 	AttrNumber	attnum = change->after->attnum;
 
 	if (try_recode_missing_option(comparison, change))
-		comparison->after->columns[attnum - 1]->missing =
+		htable_mapping_column(comparison->after, attnum)->missing =
 			htable_option_bytes(htable_migrate_get_option(relid, attnum, "missing"));
 	else if (!htable_migration_any_row_lacks_cell(comparison->migration, attnum))
 	{
 		htable_migrate_set_option(relid, attnum, "missing", NULL);
-		comparison->before->columns[attnum - 1]->missing.data =
-			comparison->after->columns[attnum - 1]->missing.data = NULL;
+		htable_mapping_column(comparison->before, attnum)->missing.data =
+			htable_mapping_column(comparison->after, attnum)->missing.data = NULL;
 	}
 	else if (!recode_missing_option(comparison, change))
 		refuse_type_change(comparison, change);
@@ -329,8 +329,8 @@ htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 	{
 		ColumnTypeChange *change = palloc(sizeof(ColumnTypeChange));
 
-		change->before = comparison.before->columns[lfirst_int(lc) - 1];
-		change->after = comparison.after->columns[lfirst_int(lc) - 1];
+		change->before = htable_mapping_column(comparison.before, lfirst_int(lc));
+		change->after = htable_mapping_column(comparison.after, lfirst_int(lc));
 
 		/* A virtual generated column has no bytes. */
 		if (change->after == NULL)

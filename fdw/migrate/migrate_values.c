@@ -140,16 +140,17 @@ store_default_in_missing_option(HtableMigration *migration, AttrNumber attnum, D
 		return;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		report_default_not_applied(migration, attnum, OBSTACLE_SHAPE);
-	else if (!mapping->columns[attnum - 1]->not_null)
+	else if (!htable_mapping_column(mapping, attnum)->not_null)
 		report_default_not_applied(migration, attnum, OBSTACLE_NULLABLE);
-	else if (!htable_migrate_set_missing_option(relid, mapping->columns[attnum - 1], value) && !migration->redeclares)
+	else if (!htable_migrate_set_missing_option(relid, htable_mapping_column(mapping, attnum), value) &&
+			 !migration->redeclares)
 	{
 		/*
 		 * Encoding "phoenix" stores an empty string as NULL.  Encoding "text" keeps it, and has the same
 		 * bytes otherwise.
 		 */
 		htable_migrate_set_option(relid, attnum, "encoding", "text");
-		htable_migrate_set_missing_option(relid, htable_mapping_make(relid)->columns[attnum - 1], value);
+		htable_migrate_set_missing_option(relid, htable_mapping_column(htable_mapping_make(relid), attnum), value);
 	}
 }
 

@@ -418,7 +418,7 @@ append_table_declaration(StringInfo out, const HtableMirrorRel *mrel)
 		appendBinaryStringInfo(out, (const char *) mapping->families[i].data, (int) mapping->families[i].len);
 	foreach(lc, mrel->attnos)
 	{
-		const HtableColumn *column = mapping->columns[lfirst_int(lc) - 1];
+		const HtableColumn *column = htable_mapping_column(mapping, lfirst_int(lc));
 
 		appendStringInfo(out, " %s %u %d %d", column->name, column->typid, column->typmod,
 						 get_attnum(RelationGetRelid(mrel->local), column->name));

@@ -117,7 +117,8 @@ is_joined(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping)
 		EquivalenceClass *ec = lfirst(lc);
 		ListCell   *lm;
 
-		if (ec->ec_has_const || list_length(ec->ec_members) < 2)
+		/* A class without equalities only sorts or groups, although it has a member for each partition. */
+		if (ec->ec_has_const || ec->ec_sources == NIL || list_length(ec->ec_members) < 2)
 			continue;
 		foreach(lm, ec->ec_members)
 		{

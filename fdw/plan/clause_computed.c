@@ -140,7 +140,7 @@ expr_is_not_computable_walker(Node *node, GenerationExprContext *context)
 	if (IsA(node, Var))
 	{
 		AttrNumber	attnum = ((Var *) node)->varattno;
-		const HtableColumn *column = attnum > 0 ? context->mapping->columns[attnum - 1] : NULL;
+		const HtableColumn *column = attnum > 0 ? htable_mapping_column(context->mapping, attnum) : NULL;
 
 		if (column == NULL || column->kind != HTABLE_COLUMN_KEY || !key_part_decodes_losslessly(column))
 			return true;
@@ -162,7 +162,7 @@ replace_columns_by_params(Node *node, const HtableMapping *mapping)
 		return expression_tree_mutator(node, replace_columns_by_params, (void *) mapping);
 	param = makeNode(Param);
 	param->paramkind = PARAM_EXTERN;
-	param->paramid = mapping->columns[var->varattno - 1]->part + 1;
+	param->paramid = htable_mapping_column(mapping, var->varattno)->part + 1;
 	param->paramtype = var->vartype;
 	param->paramtypmod = var->vartypmod;
 	param->paramcollid = var->varcollid;

@@ -73,8 +73,7 @@ htable_clause_column_refusal(HtableClauseContext *cx, const HtableColumn *column
 		case HTABLE_COLUMN_KEY:
 			if (!htable_enable_key_range)
 				return "htable_fdw.enable_key_range is off";
-			if (column->codec->key_order == HTABLE_KEY_OPAQUE ||
-				column->codec->key_order == HTABLE_KEY_BOOL)
+			if (!htable_codec_gives_key_ranges(column->codec))
 				return "the key's encoding has no usable order for this type";
 			break;
 		case HTABLE_COLUMN_TIMESTAMP:
@@ -160,7 +159,7 @@ htable_operand_match(HtableClauseContext *cx, Node *node)
 	if (var->varno != (int) cx->rel->relid || var->varlevelsup != 0 ||
 		var->varattno <= 0 || var->varattno > cx->mapping->natts)
 		return operand;
-	operand.column = cx->mapping->columns[var->varattno - 1];
+	operand.column = htable_mapping_column(cx->mapping, var->varattno);
 	return operand;
 }
 

@@ -57,7 +57,7 @@ varattnos_to_mapped_attnums(const HtableMapping *mapping, const Bitmapset *offse
 
 	for (int attnum = 1; attnum <= mapping->natts; attnum++)
 	{
-		if (mapping->columns[attnum - 1] != NULL &&
+		if (htable_mapping_column(mapping, attnum) != NULL &&
 			(all || bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, offsets)))
 			columns = bms_add_member(columns, attnum);
 	}
@@ -231,7 +231,7 @@ aggregate_ignores_missing_cell(const Aggref *aggref, Index relid, const HtableMa
 	arg = (Var *) strip_strict_casts((Node *) linitial_node(TargetEntry, aggref->args)->expr);
 	if (!IsA(arg, Var) || arg->varno != (int) relid || arg->varattno <= 0)
 		return false;
-	column = mapping->columns[arg->varattno - 1];
+	column = htable_mapping_column(mapping, arg->varattno);
 	return column != NULL && column->kind == HTABLE_COLUMN_CELL && column->missing.data == NULL;
 }
 
@@ -373,7 +373,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 
 	*marker_attno = cheapest_not_null_column(mapping, wanted);
 	if (*marker_attno != 0 && !bms_is_member(*marker_attno, wanted) && htable_every_row_has_marker(mapping) &&
-		!rc_bytes_equal(mapping->columns[*marker_attno - 1]->family, mapping->marker_family))
+		!rc_bytes_equal(htable_mapping_column(mapping, *marker_attno)->family, mapping->marker_family))
 		*marker_attno = 0;
 	has_marker = htable_every_row_has_marker(mapping) || *marker_attno != 0;
 	/* Each family has its own files, so omitting one saves blocks, whatever the widths of its columns. */
@@ -391,7 +391,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 		if (has_marker && (nwanted == 0 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
 						   bms_is_member(*marker_attno, wanted) ||
 						   rc_netrow_has_family(&used, *marker_attno == 0 ? mapping->marker_family :
-												mapping->columns[*marker_attno - 1]->family)))
+												htable_mapping_column(mapping, *marker_attno)->family)))
 			return HTABLE_MARKER_COLUMN;
 		if (nwanted > 0 && unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ)
 			return HTABLE_MARKER_FILTER;
@@ -426,7 +426,7 @@ marker_rule_for_prefilter(PlannerInfo *root, const RelOptInfo *rel, List *clause
 		return rule;
 	for (int attnum = bms_next_member(wanted, 0); attnum > 0; attnum = bms_next_member(wanted, attnum))
 	{
-		if (info->mapping->columns[attnum - 1]->kind != HTABLE_COLUMN_KEY)
+		if (htable_mapping_column(info->mapping, attnum)->kind != HTABLE_COLUMN_KEY)
 			return HTABLE_MARKER_FILTER;
 	}
 	return choose_first_cell_marker_rule(info);

@@ -29,8 +29,8 @@ key_part_number_of_column(PlannerInfo *root, const RelOptInfo *rel, const Node *
 		const Var  *var = lfirst(here);
 
 		if (equal(lfirst(above), node) && IsA(var, Var) && var->varno == (int) rel->relid && var->varattno > 0 &&
-			mapping->columns[var->varattno - 1]->kind == HTABLE_COLUMN_KEY)
-			return mapping->columns[var->varattno - 1]->part;
+			htable_mapping_column(mapping, var->varattno)->kind == HTABLE_COLUMN_KEY)
+			return htable_mapping_column(mapping, var->varattno)->part;
 	}
 	return -1;
 }

@@ -221,7 +221,7 @@ htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel, double *entrie
 			AttrNumber	attnum = key->keys[i].column->attnum;
 
 			if (attnum > 0 &&
-				clauses_reject_null_in_column(rel, info->mapping->columns[attnum - 1], rel->baserestrictinfo))
+				clauses_reject_null_in_column(rel, htable_mapping_column(info->mapping, attnum), rel->baserestrictinfo))
 				not_null = bms_add_member(not_null, i);
 		}
 		use->order = htable_order_of_index(rel, key, root->sort_pathkeys, use->classified->single, not_null);
@@ -266,7 +266,8 @@ clauses_fix_all_indexed_cells(const HtableIndexUse *use, const HtableMapping *ta
 	{
 		AttrNumber	attnum = entries->keys[i].column->attnum;
 
-		if (!use->classified->single[i] && (attnum == 0 || table->columns[attnum - 1]->kind != HTABLE_COLUMN_KEY))
+		if (!use->classified->single[i] &&
+			(attnum == 0 || htable_mapping_column(table, attnum)->kind != HTABLE_COLUMN_KEY))
 			return false;
 	}
 	return true;

@@ -97,7 +97,7 @@ htable_mapuse_match(Node *node, Index relid, const HtableMapping *mapping,
 	if (var->varno != (int) relid || var->varlevelsup != 0 ||
 		var->varattno <= 0 || var->varattno > mapping->natts)
 		return HTABLE_MAPUSE_NONE;
-	*column = mapping->columns[var->varattno - 1];
+	*column = htable_mapping_column(mapping, var->varattno);
 	if (*column == NULL || (*column)->kind != HTABLE_COLUMN_MAP)
 		return HTABLE_MAPUSE_NONE;
 	*key = TextDatumGetCString(((Const *) right)->constvalue);

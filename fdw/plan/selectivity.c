@@ -148,6 +148,8 @@ read_histogram(HtableMapping *mapping, MemoryContext context)
 	AttStatsSlot common;
 	HeapTuple	tuple;
 
+	if (!htable_codec_gives_key_ranges(mapping->keys[0].column->codec))
+		return NULL;
 	tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(mapping->relid),
 							Int16GetDatum(mapping->keys[0].column->attnum), BoolGetDatum(false));
 	if (!HeapTupleIsValid(tuple))

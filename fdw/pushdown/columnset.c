@@ -61,7 +61,7 @@ find_column_in_family(const HtableMapping *mapping, const Bitmapset *attnos, con
 {
 	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
 	{
-		const HtableColumn *column = mapping->columns[attnum - 1];
+		const HtableColumn *column = htable_mapping_column(mapping, attnum);
 
 		if (column != NULL && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP) &&
 			(family == NULL || rc_bytes_equal(column->family, *family)))
@@ -73,6 +73,7 @@ find_column_in_family(const HtableMapping *mapping, const Bitmapset *attnos, con
 rc_net_families
 htable_used_families(const HtableMapping *mapping, const Bitmapset *attnos)
 {
+	const HtableColumn *first;
 	rc_bytes   *names;
 	int			n = 0;
 
@@ -89,8 +90,8 @@ htable_used_families(const HtableMapping *mapping, const Bitmapset *attnos)
 	/* If no cell is needed, the family of the row marker or of the first column is likely to show most rows. */
 	if (n == 0 && mapping->has_marker && htable_mapping_reads_family(mapping, mapping->marker_family))
 		names[n++] = mapping->marker_family;
-	else if (n == 0)
-		names[n++] = find_column_in_family(mapping, bms_add_range(NULL, 1, mapping->natts), NULL)->family;
+	else if (n == 0 && (first = find_column_in_family(mapping, bms_add_range(NULL, 1, mapping->natts), NULL)) != NULL)
+		names[n++] = first->family;
 	return (rc_net_families) {.names = names,.n = n < mapping->nfamilies ? n : 0};
 }
 

@@ -494,7 +494,7 @@ eval_cond(List *cond, const HtableMapping *mapping, const HtableValues *values)
 
 	if (tag == HTABLE_COND_AND || tag == HTABLE_COND_OR)
 		return eval_list(tag == HTABLE_COND_AND ? TEST_ALL : TEST_ONE, cond, 1, mapping, values);
-	column = mapping->columns[intVal(lsecond(cond)) - 1];
+	column = htable_mapping_column(mapping, intVal(lsecond(cond)));
 	if (column->kind != HTABLE_COLUMN_CELL &&
 		(tag == HTABLE_COND_CELL_NULL || tag == HTABLE_COND_CELL_NOT_NULL))
 		return test_make(tag == HTABLE_COND_CELL_NULL ? TEST_NOTHING : TEST_EVERYTHING, NULL);
@@ -613,7 +613,7 @@ htable_filterplan_mob_columns(List *conds, const HtableMapping *mapping,
 			found = htable_filterplan_mob_columns(list_copy_tail(cond, 1), mapping, families, found);
 			continue;
 		}
-		column = mapping->columns[intVal(lsecond(cond)) - 1];
+		column = htable_mapping_column(mapping, intVal(lsecond(cond)));
 		family = htable_families_find(families, column->family);
 		if (tag != HTABLE_COND_CELL_NULL && tag != HTABLE_COND_CELL_NOT_NULL &&
 			family != NULL && family->is_mob &&

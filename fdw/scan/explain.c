@@ -41,8 +41,8 @@ listed_columns(const HtableScan *scan, HtableMarkerRule rule, AttrNumber marker_
 	if (rule == HTABLE_MARKER_COLUMN && marker_attno == 0)
 		htable_append_column(&out, mapping->marker_family, mapping->marker_qualifier);
 	else if (rule == HTABLE_MARKER_COLUMN && !has_marker)
-		htable_append_column(&out, mapping->columns[marker_attno - 1]->family,
-					  mapping->columns[marker_attno - 1]->qualifier);
+		htable_append_column(&out, htable_mapping_column(mapping, marker_attno)->family,
+					  htable_mapping_column(mapping, marker_attno)->qualifier);
 	return out.data;
 }
 

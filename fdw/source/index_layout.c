@@ -92,7 +92,7 @@ make_index_from_mapping(const HtableMapping *table, HtableMapping *entries, List
 		if (attnum == 0)
 			continue;
 		entries->columns[attnum - 1] = entries->keys[i].column;
-		index->columns = lappend(index->columns, table->columns[attnum - 1]);
+		index->columns = lappend(index->columns, htable_mapping_column(table, attnum));
 	}
 	for (int i = 0; i < table->nkeys; i++)
 	{
@@ -166,7 +166,7 @@ build_phoenix_index_key_part(const HtableMapping *table, HtableMapping *entries,
 	AttrNumber	attnum = list_nth_int(described, PART_ATTNUM);
 	rc_phoenix_type type = list_nth_int(described, PART_TYPE);
 	int			width = list_nth_int(described, PART_WIDTH);
-	const HtableColumn *of_table = attnum > 0 ? table->columns[attnum - 1] : NULL;
+	const HtableColumn *of_table = attnum > 0 ? htable_mapping_column(table, attnum) : NULL;
 	bool		is_widened = of_table != NULL && of_table->codec->phoenix_type != type;
 	Oid			typid;
 
@@ -239,7 +239,7 @@ match_key_part_to_column(const HtableMapping *table, HtableKeyPart *part)
 {
 	HtableColumn *column = part->column;
 	AttrNumber	attnum = get_attnum(table->relid, column->name);
-	const HtableColumn *of_table = attnum > 0 ? table->columns[attnum - 1] : NULL;
+	const HtableColumn *of_table = attnum > 0 ? htable_mapping_column(table, attnum) : NULL;
 	Oid			own_type = base_type_for_comparison(column);
 	Oid			table_type;
 

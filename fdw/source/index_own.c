@@ -173,7 +173,8 @@ add_row_key_parts(HtableMapping *entries, const HtableMapping *table)
 	{
 		const HtableColumn *column = table->keys[i].column;
 
-		if (column->codec->encoding != HTABLE_ENCODING_POSTGRES || entries->columns[column->attnum - 1] != NULL)
+		if (column->codec->encoding != HTABLE_ENCODING_POSTGRES ||
+			htable_mapping_column(entries, column->attnum) != NULL)
 			return;
 		add_part(entries, column, table->keys[i]);
 	}

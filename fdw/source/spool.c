@@ -277,7 +277,7 @@ hashable_column_of_operand(const HtableMapping *mapping, Node *side)
 		side = (Node *) ((RelabelType *) side)->arg;
 	if (!IsA(side, Var) || ((Var *) side)->varattno <= 0)
 		return NULL;
-	column = mapping->columns[((Var *) side)->varattno - 1];
+	column = htable_mapping_column(mapping, ((Var *) side)->varattno);
 	if (column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_KEY)
 		return NULL;
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && IsInParallelMode() &&

@@ -106,7 +106,7 @@ add_generated_key_part_check(HtableAudit *audit, const HtableColumn *column, Var
 static void
 add_checks_for_column(HtableAudit *audit, Form_pg_attribute att)
 {
-	const HtableColumn *column = audit->mapping->columns[att->attnum - 1];
+	const HtableColumn *column = htable_mapping_column(audit->mapping, att->attnum);
 	Var		   *var = makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
 	HtableConstraint *not_null = htable_not_null_constraint(audit->rel, att->attnum);
 

@@ -91,10 +91,9 @@ index_key_parts_to_search(const HtableMapping *table, const HtableMapping *entri
 		const HtableColumn *column = entries->keys[i].column;
 
 		if (slot->tts_isnull[column->attnum - 1] && !entries->keys[i].has_null_flag &&
-			table->columns[column->attnum - 1]->kind != HTABLE_COLUMN_KEY)
+			htable_mapping_column(table, column->attnum)->kind != HTABLE_COLUMN_KEY)
 			return NULL;
-		narrows = narrows && column->codec->key_order != HTABLE_KEY_OPAQUE &&
-			column->codec->key_order != HTABLE_KEY_BOOL;
+		narrows = narrows && htable_codec_gives_key_ranges(column->codec);
 		if (narrows)
 			parts = bms_add_member(parts, i);
 		narrows = narrows && htable_keypart_equality_fixes(&entries->keys[i]);

@@ -70,14 +70,13 @@ static const char *
 why_key_part_gives_no_range(const HtableMapping *mapping, int i)
 {
 	const HtableColumn *column = mapping->keys[i].column;
-	HtableKeyOrder order = column->codec->key_order;
 
 	if (i > 0 && !htable_keypart_equality_fixes(&mapping->keys[i - 1]))
 		return psprintf("Key column \"%s\" follows a column whose values have several encoded forms.", column->name);
 	if (mapping->keys[i].end == HTABLE_PART_PREFIXED)
 		return psprintf("Key column \"%s\" begins with its length, so its bytes do not sort as its values do.",
 						column->name);
-	if (order == HTABLE_KEY_OPAQUE || order == HTABLE_KEY_BOOL || order == HTABLE_KEY_ORDERED_BLOB ||
+	if (!htable_codec_gives_key_ranges(column->codec) || column->codec->key_order == HTABLE_KEY_ORDERED_BLOB ||
 		column->codec->equality_only)
 		return psprintf("The bytes of key column \"%s\", of type %s in encoding \"%s\", do not sort as its values do.",
 						column->name, format_type_with_typemod(column->typid, column->typmod),

@@ -21,7 +21,7 @@ htable_map_use(HtableMapping *mapping, List *uses)
 	foreach(lc, uses)
 	{
 		List	   *use = lfirst(lc);
-		HtableColumn *column = mapping->columns[intVal(linitial(use)) - 1];
+		HtableColumn *column = htable_mapping_column(mapping, intVal(linitial(use)));
 
 		column->nkeys = 0;
 		column->keys = palloc(sizeof(rc_bytes) * list_length(use));
@@ -107,6 +107,6 @@ void
 htable_map_restore(HtableMapping *mapping, List *members)
 {
 	for (int i = 0; i < list_length(members); i += 2)
-		htable_map_member(mapping, mapping->columns[intVal(list_nth(members, i)) - 1],
+		htable_map_member(mapping, htable_mapping_column(mapping, intVal(list_nth(members, i))),
 							 strVal(list_nth(members, i + 1)));
 }

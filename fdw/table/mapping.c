@@ -95,12 +95,12 @@ order_keys(HtableMapping *mapping, const char *key)
 	{
 		AttrNumber	attnum = get_attnum(mapping->relid, lfirst(lc));
 
-		if (attnum <= 0 || mapping->columns[attnum - 1] == NULL)
+		if (attnum <= 0 || htable_mapping_column(mapping, attnum) == NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("option \"key\" of foreign table \"%s\" names column \"%s\"", mapping->relname, (const char *) lfirst(lc)),
 					 errdetail("The table has no stored column of this name.")));
-		add_key_part(mapping, mapping->columns[attnum - 1]);
+		add_key_part(mapping, htable_mapping_column(mapping, attnum));
 	}
 }
 

@@ -300,7 +300,7 @@ build_entry_retrying_if_invalidated(Oid relid)
 static HtableColumn *
 corresponding_column_in_copy(const HtableMapping *copy, const HtableColumn *column)
 {
-	return column == NULL ? NULL : copy->columns[column->attnum - 1];
+	return column == NULL ? NULL : htable_mapping_column(copy, column->attnum);
 }
 
 static HtableMapping *

@@ -99,7 +99,7 @@ typedef struct HtableMapping
 	HtableTableOptions *options;	/* Resolved options, owned by the mapping. */
 	char	   *table_name;		/* HBase table, as "table" or "namespace:table" in UTF-8. */
 	int			natts;
-	HtableColumn **columns;		/* Indexed by attnum - 1; NULL for dropped columns.  Map members follow. */
+	HtableColumn **columns;		/* For loops; htable_mapping_column finds one by its attribute number. */
 	int			nmembers;		/* Number of map members that predicates test, appended to `columns`. */
 	HtableKeyPart *keys;		/* The ':key' columns, in the order of the row key. */
 	int			nkeys;
@@ -122,6 +122,18 @@ typedef struct HtableMapping
 	List	   *own_indexes;	/* The HtableIndexDefinitions of CREATE INDEX. */
 	struct HtableCacheEntry *cached;	/* Cache entry of a copy from htable_mapping_make; otherwise NULL. */
 } HtableMapping;
+
+/*
+ * Returns the column with this attribute number, or NULL if it is dropped or virtual.  A number beyond natts is that of
+ * a map's member, and is valid only in the mapping to which htable_map_member or htable_map_restore has added it.
+ */
+static inline HtableColumn *
+htable_mapping_column(const HtableMapping *mapping, int attnum)
+{
+	if (unlikely(attnum < 1 || attnum > mapping->natts + mapping->nmembers))
+		elog(ERROR, "the mapping of foreign table \"%s\" has no column %d", mapping->relname, attnum);
+	return mapping->columns[attnum - 1];
+}
 
 /*
  * Reads the declaration of a foreign table from the catalogs, in the current memory context.  Errors: 22023, HV004,

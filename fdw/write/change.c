@@ -207,7 +207,7 @@ check_new_row(HtableModify *modify, TupleTableSlot *slot)
 	for (int attnum = bms_next_member(read, 0); attnum > 0; attnum = bms_next_member(read, attnum))
 	{
 		if (slot_attisnull(slot, attnum))
-			htable_modify_check_null(modify, modify->mapping->columns[attnum - 1]);
+			htable_modify_check_null(modify, htable_mapping_column(modify->mapping, attnum));
 	}
 }
 

@@ -188,7 +188,7 @@ sets_new_key(const HtableModify *modify, TupleTableSlot *slot)
 	foreach(lc, modify->change->assigned)
 	{
 		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), lfirst_int(lc) - 1);
-		const HtableColumn *column = modify->mapping->columns[att->attnum - 1];
+		const HtableColumn *column = htable_mapping_column(modify->mapping, att->attnum);
 		NullableDatum old;
 		NullableDatum new;
 

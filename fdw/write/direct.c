@@ -35,7 +35,7 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	scan->direct = direct;
 	direct->modify = htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE, false,
 										 (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0, NULL);
-	direct->column = scan->desc.mapping->columns[intVal(list_nth(planned, HTABLE_DIRECT_ATTNO)) - 1];
+	direct->column = htable_mapping_column(scan->desc.mapping, intVal(list_nth(planned, HTABLE_DIRECT_ATTNO)));
 	htable_indexes_check_write(scan->desc.mapping, direct->modify->userid, CMD_UPDATE,
 							   bms_make_singleton(direct->column->attnum));
 	direct->expr = list_nth(scan->desc.exprs, intVal(list_nth(planned, HTABLE_DIRECT_EXPR_INDEX)));
@@ -80,7 +80,7 @@ find_predicate_columns(HtableScan *scan, HtableDirect *direct)
 
 	foreach(lc, htable_plan_item(&scan->desc, HTABLE_PRIVATE_CELL_CONDS))
 	{
-		HtableColumn *column = scan->desc.mapping->columns[intVal(lsecond((List *) lfirst(lc))) - 1];
+		HtableColumn *column = htable_mapping_column(scan->desc.mapping, intVal(lsecond((List *) lfirst(lc))));
 
 		column->never_mob = true;
 		direct->tested = bms_add_member(direct->tested, column->attnum);

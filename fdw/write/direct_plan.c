@@ -66,8 +66,8 @@ returns_only_key_and_column(const ModifyTable *plan, Index rti, const HtableMapp
 	{
 		int			shown = member + FirstLowInvalidHeapAttributeNumber;
 
-		if (shown <= 0 || mapping->columns[shown - 1] == NULL ||
-			(shown != attno && mapping->columns[shown - 1]->kind != HTABLE_COLUMN_KEY))
+		if (shown <= 0 || htable_mapping_column(mapping, shown) == NULL ||
+			(shown != attno && htable_mapping_column(mapping, shown)->kind != HTABLE_COLUMN_KEY))
 			return false;
 	}
 	return true;
@@ -156,9 +156,11 @@ cell_quals_are_all_equalities(const ForeignScan *scan, const HtableMapping *mapp
 		List	   *cond = lfirst(lc);
 		const HtableColumn *column;
 
-		if (intVal(linitial(cond)) != HTABLE_COND_CELL_COMPARE || intVal(lthird(cond)) != HTABLE_EQ)
+		/* The member of a map has a column only in the scan's own mapping. */
+		if (intVal(linitial(cond)) != HTABLE_COND_CELL_COMPARE || intVal(lthird(cond)) != HTABLE_EQ ||
+			intVal(lsecond(cond)) > mapping->natts)
 			return false;
-		column = mapping->columns[intVal(lsecond(cond)) - 1];
+		column = htable_mapping_column(mapping, intVal(lsecond(cond)));
 		if (column->kind != HTABLE_COLUMN_CELL || column->missing.data != NULL)
 			return false;
 	}
@@ -213,7 +215,7 @@ why_update_needs_scan(PlannerInfo *root, ModifyTable *plan, Index rti, const Hta
 		return obstacle;
 	if (list_length(root->update_colnos) != 1)
 		return "The statement sets several columns.";
-	column = mapping->columns[linitial_int(root->update_colnos) - 1];
+	column = htable_mapping_column(mapping, linitial_int(root->update_colnos));
 	assigned = linitial_node(TargetEntry, root->processed_tlist)->expr;
 	if (column == NULL || column->kind != HTABLE_COLUMN_CELL || column->element > 0)
 		return "The column is not a cell of its own.";

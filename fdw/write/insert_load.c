@@ -135,7 +135,7 @@ htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row, const rc
 
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{
-		const HtableColumn *column = modify->mapping->columns[attnum - 1];
+		const HtableColumn *column = htable_mapping_column(modify->mapping, attnum);
 		rc_bytes	value = htable_text_bytes("");
 
 		if (column->kind != HTABLE_COLUMN_CELL)

@@ -136,7 +136,7 @@ check_unwritten_columns_null(const HtableModify *modify, const HtableHistory *hi
 {
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{
-		const HtableColumn *column = modify->mapping->columns[attnum - 1];
+		const HtableColumn *column = htable_mapping_column(modify->mapping, attnum);
 
 		if (column->kind == HTABLE_COLUMN_MAP ? htable_history_newest_timestamp(history) >= row->timestamp :
 			htable_history_version_is_visible(history, column->family, column->qualifier, row->timestamp))

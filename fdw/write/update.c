@@ -140,7 +140,7 @@ find_kind(const HtableMapping *mapping, Bitmapset *attnos, HtableColumnKind kind
 
 	while ((member = bms_next_member(attnos, member)) >= 0)
 	{
-		const HtableColumn *column = mapping->columns[member - 1];
+		const HtableColumn *column = htable_mapping_column(mapping, member);
 
 		if (column != NULL && (column->kind == kind || column->kind == other))
 			return column;
@@ -288,7 +288,7 @@ is_unclear(const HtableModify *modify, const HtableStoredRow *stored, const Tupl
 		return true;
 	while ((member = bms_next_member(attnos, member)) >= 0)
 	{
-		const HtableColumn *column = mapping->columns[member - 1];
+		const HtableColumn *column = htable_mapping_column(mapping, member);
 
 		/* a cell that holds several columns is there even if they are NULL */
 		if (column == NULL || (slot->tts_isnull[member - 1] && column->element == 0))

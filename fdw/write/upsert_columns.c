@@ -158,7 +158,7 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	for (int i = 1; i <= desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i - 1);
-		const HtableColumn *column = modify->mapping->columns[i - 1];
+		const HtableColumn *column = htable_mapping_column(modify->mapping, i);
 
 		if (att->attgenerated == '\0' || (column == NULL && !att->attnotnull))
 			continue;
@@ -240,7 +240,7 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 				continue;
 			assumed = bms_add_member(assumed, attnum);
 			modify->insert->reads_kept |= modify->mode != HTABLE_WRITE_BULK ||
-				modify->mapping->columns[attnum - 1]->kind == HTABLE_COLUMN_MAP;
+				htable_mapping_column(modify->mapping, attnum)->kind == HTABLE_COLUMN_MAP;
 		}
 		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
 	}
@@ -278,7 +278,7 @@ htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, con
 	*assumed = (rc_netrow) {.compared = compared,.scopes = scopes};
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{
-		const HtableColumn *column = modify->mapping->columns[attnum - 1];
+		const HtableColumn *column = htable_mapping_column(modify->mapping, attnum);
 		const rc_cell *cell = rc_net_find_stored(stored, column->family, column->qualifier);
 
 		if (column->kind == HTABLE_COLUMN_MAP)
