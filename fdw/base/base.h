@@ -196,6 +196,11 @@ extern bool htable_collation_is_bytewise(Oid collation);
 /* Times from this one on (ms since 1970) do not fit into timestamptz, and are shown as infinity. */
 #define HTABLE_FIRST_INFINITE_MS	(END_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
 
+#define NSECS_PER_SEC	1000000000
+
+/* Rounds nanoseconds to microseconds with the arithmetic of PostgreSQL's timestamp input, so that ties round alike. */
+extern int64 htable_round_nanoseconds(int64 ns);
+
 extern const char *htable_instant_parse(const char *text, int64 *ms);
 extern int64 htable_instant_floor(TimestampTz moment);
 

@@ -5,6 +5,8 @@
  */
 #include "base.h"
 
+#include <math.h>
+
 #include "lib/qunique.h"
 #include "catalog/pg_type.h"
 #include "utils/date.h"
@@ -65,6 +67,15 @@ htable_instant_floor(TimestampTz moment)
 	if (moment % 1000 < 0)
 		ms--;
 	return ms + HTABLE_EPOCH_SHIFT_MS;
+}
+
+int64
+htable_round_nanoseconds(int64 ns)
+{
+	int64		seconds = ns / NSECS_PER_SEC - (ns % NSECS_PER_SEC < 0);
+	double		fraction = (double) ((ns % NSECS_PER_SEC + NSECS_PER_SEC) % NSECS_PER_SEC) / NSECS_PER_SEC;
+
+	return seconds * USECS_PER_SEC + (int64) rint(fraction * USECS_PER_SEC);
 }
 
 int64

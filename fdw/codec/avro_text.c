@@ -4,8 +4,6 @@
  */
 #include "records.h"
 
-#include <math.h>
-
 #include "common/int.h"
 #include "common/shortest_dec.h"
 #include "utils/builtins.h"
@@ -84,21 +82,11 @@ htable_avro_to_time(const rc_avro_value *value, TimeADT *time, HtableBadValue *b
 	return valid || report_out_of_range("time", value->integer, bad);
 }
 
-/* Rounds nanoseconds to microseconds with the arithmetic of PostgreSQL's timestamp input, so that ties round alike. */
-static int64
-round_ns_to_microseconds(int64 ns)
-{
-	int64		seconds = ns / NSECS_PER_SEC - (ns % NSECS_PER_SEC < 0);
-	double		fraction = (double) ((ns % NSECS_PER_SEC + NSECS_PER_SEC) % NSECS_PER_SEC) / NSECS_PER_SEC;
-
-	return seconds * USECS_PER_SEC + (int64) rint(fraction * USECS_PER_SEC);
-}
-
 bool
 htable_avro_to_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
 {
 	bool		in_ms = value->type->per_second == 1000;
-	int64		number = value->type->per_second == NSECS_PER_SEC ? round_ns_to_microseconds(value->integer) :
+	int64		number = value->type->per_second == NSECS_PER_SEC ? htable_round_nanoseconds(value->integer) :
 		value->integer;
 
 	/* The epoch is shifted first, since PostgreSQL's last years do not fit into microseconds since 1970. */

@@ -7,11 +7,13 @@
  * represent.  Dates and timestamps count from 1970 in UTC, except that microseconds count from 2000 (see
  * htable_phoenix_unit).  Times count from midnight.
  *
- * Bytes are parsed leniently, and accepted only if encoding their count gives the same bytes.  Nothing is rounded.
+ * Bytes are parsed leniently, and accepted only if encoding their count gives the same bytes.  Nothing is rounded,
+ * except the nanoseconds of a cell, which therefore has several spellings and no pushdown.
  */
 #include "codec_kind.h"
 
 #include "catalog/pg_type.h"
+#include "common/int.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
 #include "utils/datetime.h"
@@ -34,6 +36,8 @@ struct HtableFormatUnits
 	/* Length in microseconds of the unit in which values are counted: the coarser of the format's and the type's. */
 	int64		unit;
 	int64		scale;			/* Factor from a value, counted in `unit`, to the stored number. */
+	int64		shift;			/* Added to a count before `scale` applies; microseconds are stored since 1970. */
+	bool		rounds;			/* The stored nanoseconds are rounded to microseconds. */
 	int64		origin;			/* The value of the Datum 0, counted in `unit`. */
 	int64		datum_per_count;	/* Increase of the Datum's integer value per `unit`. */
 	int64		least;			/* Smallest value that the column can store, counted in `unit`. */
@@ -129,6 +133,21 @@ parse_by_date_pattern(const HtableFormatUnits *format_units, const char *data, S
 		format_units->origin;
 }
 
+/* Writes the number that a format other than a pattern stores, and returns its length. */
+static int
+put_stored_number(const HtableCodec *codec, int64 number, uint8_t *out)
+{
+	if (codec->width == 0)
+		return pg_lltoa(number, (char *) out);
+	if (codec->counting->is_binary)
+		htable_offset_put(codec, number, out);
+	else
+		write_zero_padded_digits((char *) out, codec->width, number);
+	if (codec->counting->is_binary && !codec->is_offset)
+		out[0] ^= 0x80;
+	return codec->width;
+}
+
 int
 htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 {
@@ -136,39 +155,25 @@ htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 
 	if (format_units->format.kind == HTABLE_SPELL_PATTERN)
 		return format_by_date_pattern(format_units, count, (char *) out);
-	if (codec->width == 0)
-		return pg_lltoa(count * format_units->scale, (char *) out);
-	if (format_units->is_binary)
-		htable_offset_put(codec, count * format_units->scale, out);
-	else
-		write_zero_padded_digits((char *) out, codec->width, count * format_units->scale);
-	if (codec->key_order == HTABLE_KEY_SIGNED)
-		out[0] ^= 0x80;
-	return codec->width;
+	return put_stored_number(codec, (count + format_units->shift) * format_units->scale, out);
 }
 
-/*
- * Parses stored bytes into a number of the format's units, without validation.  Binary data must have the codec's
- * width.
- */
+/* Parses the bytes of put_stored_number, without validation.  Binary data must have the codec's width. */
 static int64
-parse_stored_unit_count(const HtableCodec *codec, const char *data, Size len)
+parse_stored_number(const HtableCodec *codec, const char *data, Size len)
 {
-	const HtableFormatUnits *format_units = codec->counting;
 	char		bytes[sizeof(int64)];
 	int64		number;
 
-	if (format_units->format.kind == HTABLE_SPELL_PATTERN)
-		return parse_by_date_pattern(format_units, data, len);
-	if (!format_units->is_binary)
+	if (!codec->counting->is_binary)
 		return (int64) (len > 0 && data[0] == '-' ? 0 - parse_digits_unchecked(data + 1, len - 1) :
-						parse_digits_unchecked(data, len)) / format_units->scale;
+						parse_digits_unchecked(data, len));
 	Assert(len == codec->width && len <= sizeof(bytes));
 	memcpy(bytes, data, len);
-	if (codec->key_order == HTABLE_KEY_SIGNED)
+	if (!codec->is_offset)
 		bytes[0] ^= 0x80;
 	htable_offset_binary_read(codec, bytes, len, &number, NULL);
-	return number / format_units->scale;
+	return number;
 }
 
 /*
@@ -191,6 +196,12 @@ int64
 htable_format_unit(const HtableCodec *codec)
 {
 	return codec->counting->unit;
+}
+
+int64
+htable_format_zero(const HtableCodec *codec)
+{
+	return -codec->counting->shift;
 }
 
 bool
@@ -235,13 +246,22 @@ decode_formatted_value(HtableCodec *codec, const char *data, Size len, Datum *va
 {
 	const HtableFormatUnits *format_units = codec->counting;
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
+	int64		number = 0;
 	int64		count;
 
 	if (format_units->is_binary && len != codec->width)
 		return htable_bad_length(bad, len, codec->width);
-	count = parse_stored_unit_count(codec, data, len);
-	if (count < format_units->least || count > format_units->greatest ||
-		htable_format_put(codec, count, spelled) != len || memcmp(spelled, data, len) != 0)
+	if (format_units->format.kind == HTABLE_SPELL_PATTERN)
+		count = parse_by_date_pattern(format_units, data, len);
+	else
+	{
+		number = parse_stored_number(codec, data, len);
+		count = format_units->rounds ? htable_round_nanoseconds(number) : number / format_units->scale;
+	}
+	if (pg_sub_s64_overflow(count, format_units->shift, &count) ||
+		count < format_units->least || count > format_units->greatest ||
+		(format_units->rounds ? put_stored_number(codec, number, spelled) :
+		 htable_format_put(codec, count, spelled)) != len || memcmp(spelled, data, len) != 0)
 		return htable_report_format_mismatch(codec, data, len, bad);
 	*value = unit_count_to_datum(format_units, count);
 	return true;
@@ -318,7 +338,9 @@ set_unit_and_type_range(HtableFormatUnits *format_units, const HtableCodec *code
 	if (format->kind == HTABLE_SPELL_PATTERN)
 		format->unit = units[format->last] / power_of_ten(format->digits[HTABLE_DATE_FRACTION]);
 	format_units->unit = type == DATEOID ? USECS_PER_DAY : Max(format->unit, htable_precision_step(codec));
-	format_units->scale = format_units->unit / format->unit;
+	format_units->scale = format_units->unit / format->unit * (format->in_nanoseconds ? 1000 : 1);
+	if (format->kind == HTABLE_SPELL_EPOCH && format_units->unit == 1 && type != TIMEOID)
+		format_units->shift = UNIX_TO_POSTGRES_EPOCH_US;
 	format_units->datum_per_count = type == DATEOID ? 1 : format_units->unit;
 	format_units->origin = type == TIMEOID || format_units->unit == 1 ?
 		0 : UNIX_TO_POSTGRES_EPOCH_US / format_units->unit;
@@ -348,15 +370,17 @@ set_unit_and_type_range(HtableFormatUnits *format_units, const HtableCodec *code
 static void
 limit_to_stored_range(HtableFormatUnits *format_units, int64 least, int64 greatest)
 {
-	format_units->least = Max(format_units->least, least / format_units->scale + (least % format_units->scale > 0));
-	format_units->greatest = Min(format_units->greatest, greatest / format_units->scale);
+	least = least / format_units->scale + (least % format_units->scale > 0);
+	format_units->least = Max(format_units->least + format_units->shift, least) - format_units->shift;
+	format_units->greatest = Min(format_units->greatest, greatest / format_units->scale - format_units->shift);
 }
 
 /* Sets the width and range of a binary format.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
 set_binary_format_width(HtableFormatUnits *format_units, HtableCodec *codec, const HtableColumnOptions *options)
 {
-	bool		fits_int = format_units->type == TIMEOID || format_units->format.unit == USECS_PER_DAY;
+	bool		fits_int = format_units->type == TIMEOID ? format_units->format.unit > 1 :
+		format_units->format.unit == USECS_PER_DAY;
 	int64		least;
 	int64		greatest;
 
@@ -388,7 +412,7 @@ set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState
 	else if (format->kind == HTABLE_SPELL_EPOCH && state->in_key && format_units->type != TIMEOID &&
 			 options->length_prefix == HTABLE_PREFIX_NONE)
 	{
-		format->width = pg_lltoa(TYPICAL_UNIX_TIME_US / format->unit, digits);
+		format->width = pg_lltoa(TYPICAL_UNIX_TIME_US / format_units->unit * format_units->scale, digits);
 		least = power_of_ten(format->width - 1);
 	}
 	if (format->width > HTABLE_FORMAT_OPTION_MAX_LEN)
@@ -396,6 +420,8 @@ set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState
 	if (format->width > 0)
 		limit_to_stored_range(format_units, least,
 							  format->width > INT64_SAFE_DIGITS ? PG_INT64_MAX : power_of_ten(format->width) - 1);
+	else
+		limit_to_stored_range(format_units, PG_INT64_MIN, PG_INT64_MAX);
 	return NULL;
 }
 
@@ -416,11 +442,14 @@ init_integer_or_datetime_format(HtableCodecState *state, HtableFormatUnits *form
 	if (format->kind != HTABLE_SPELL_PATTERN)
 		reason = format_units->is_binary ? set_binary_format_width(format_units, codec, options) :
 			set_decimal_format_width(format_units, state, options);
+	format_units->rounds = format->in_nanoseconds && format_units->unit == 1 && !state->in_key;
 	*kind = (HtableCodecKind) {
-		format_units->type, decode_formatted_value, encode_formatted_value, true, HTABLE_KEY_ORDERED_INTEGER,
-		format_units->trims_fraction ? 0 : format->width
+		format_units->type, decode_formatted_value, encode_formatted_value, !format_units->rounds,
+		HTABLE_KEY_ORDERED_INTEGER, format_units->trims_fraction ? 0 : format->width
 	};
-	if (format_units->is_binary && !codec->is_offset)
+	if (format_units->rounds)
+		kind->key_order = HTABLE_KEY_OPAQUE;
+	else if (format_units->is_binary && !codec->is_offset)
 		kind->key_order = HTABLE_KEY_SIGNED;
 	codec->equality_only = kind->width == 0 || format->is_unordered;
 	codec->counting = format_units;
@@ -476,6 +505,20 @@ htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, 
 				 errhint("Change the option, or remove it with ALTER COLUMN ... OPTIONS (DROP format).")));
 	state->codec.format = pstrdup(options->format);
 	return kind;
+}
+
+int64
+htable_codec_unix_time_unit_ns(const HtableCodec *codec)
+{
+	Oid			type = htable_codec_base_type(codec);
+	const HtableValueFormat *format = codec->counting != NULL ? &codec->counting->format : NULL;
+
+	if (type != TIMESTAMPOID && type != TIMESTAMPTZOID && type != DATEOID)
+		return 0;
+	if (format != NULL)
+		return format->kind != HTABLE_SPELL_EPOCH ? 0 : format->in_nanoseconds ? 1 : format->unit * 1000;
+	return codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_ORDERED ?
+		NSECS_PER_SEC / 1000 : 0;
 }
 
 bool

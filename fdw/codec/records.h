@@ -11,8 +11,6 @@
 #include "codec.h"
 #include "regionclient/avro.h"
 
-#define NSECS_PER_SEC	1000000000
-
 /* ---- json_builder.c ---- */
 
 /* Builds one JSON value, as text in UTF-8 or as jsonb.  The caller sets the fields up to `limit_bad`. */

@@ -72,6 +72,9 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 			continue;
 		if (wanted)
 			decoder->attnos = bms_add_member(decoder->attnos, i + 1);
+		if (wanted && column->codec != NULL && htable_codec_unix_time_unit_ns(column->codec) > 1 &&
+			htable_codec_unix_time_unit_ns(column->codec) <= NSECS_PER_SEC)
+			decoder->unix_times = lappend(decoder->unix_times, column);
 		if (column->kind == HTABLE_COLUMN_KEY)
 		{
 			decoder->want_part[column->part] = wanted || bms_is_member(column->part, checked);
@@ -122,6 +125,7 @@ htable_decoder_report(HtableDecoder *decoder)
 							   decoder->mapping->relname)));
 	decoder->bad_values = 0;
 	decoder->bad_keys = 0;
+	htable_warn_of_misread_time(decoder, true);
 }
 
 /* Adds the CONTEXT to errors that are raised while a row is decoded. */
@@ -223,6 +227,8 @@ htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
 	found = likely(decoder->unreadable == NULL) ? decode_by_table_shape(decoder, slot) :
 		decode_hiding_values_in_errors(decoder, slot);
 	error_context_stack = callback.previous;
+	if (found && decoder->unix_times != NIL)
+		htable_check_units_of_values(decoder, slot);
 	if (found)
 		ExecStoreVirtualTuple(slot);
 	return found;

@@ -20,6 +20,13 @@ typedef struct HtableWanted
 	bool		is_shared;		/* The next column in the array is mapped to the same cell. */
 } HtableWanted;
 
+/* A column whose times seem to be stored in a finer unit than it declares. */
+typedef struct HtableMisreadTime
+{
+	AttrNumber	attnum;			/* 0 if there is none. */
+	int64		unit_ns;		/* The likely unit, in nanoseconds. */
+} HtableMisreadTime;
+
 typedef struct HtableDecoder
 {
 	/* The columns to decode. */
@@ -34,6 +41,7 @@ typedef struct HtableDecoder
 	bool		want_key;
 	bool		want_timestamp;
 	bool		want_as_of;
+	List	   *unix_times;		/* Decoded columns that count seconds, milliseconds or microseconds since 1970. */
 	Bitmapset  *unreadable;		/* Errors must not show the values of these columns. */
 	bool		withholds_key;	/* Errors must not show the row key. */
 
@@ -50,6 +58,7 @@ typedef struct HtableDecoder
 	/* Numbers of undecodable values and keys that the options on_bad_value and on_bad_key have tolerated. */
 	int64		bad_values;
 	int64		bad_keys;
+	HtableMisreadTime misread_time;
 
 	/* State of the current HBase row. */
 	const rc_row *row;
@@ -112,8 +121,11 @@ htable_decode_row(HtableDecoder *decoder, const rc_row *row, TupleTableSlot *slo
  */
 extern bool htable_decode_key(HtableDecoder *decoder, rc_bytes key, TupleTableSlot *slot);
 
-/* Warns of the undecodable values and keys that were counted, and resets the counters. */
+/* Warns of the undecodable values and keys that were counted, and of misread times, and resets the counters. */
 extern void htable_decoder_report(HtableDecoder *decoder);
+
+/* Warns of decoder->misread_time, and resets it.  All scans of a query share one warning. */
+extern void htable_warn_of_misread_time(HtableDecoder *decoder, bool once_per_statement);
 
 /*
  * Adds a hint to the decoding error that is being reported, if the bytes suggest another type or encoding for the

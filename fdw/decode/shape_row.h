@@ -23,12 +23,17 @@ extern void htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted 
 									 const rc_cell *cell, TupleTableSlot *slot);
 extern int	htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell);
 
+/* These set decoder->misread_time if a time is implausible. */
+extern void htable_check_unit_of_cell_timestamp(HtableDecoder *decoder, int64 ms);
+extern void htable_check_units_of_values(HtableDecoder *decoder, const TupleTableSlot *slot);
+
 /* Fills the column ":timestamp" with a time in ms. */
 static inline void
-htable_shape_store_timestamp(const HtableDecoder *decoder, int64 time, TupleTableSlot *slot)
+htable_shape_store_timestamp(HtableDecoder *decoder, int64 time, TupleTableSlot *slot)
 {
 	const HtableColumn *column = decoder->mapping->timestamp;
 
+	htable_check_unit_of_cell_timestamp(decoder, time);
 	slot->tts_values[column->attnum - 1] = htable_instant_show(column->typid, time);
 	slot->tts_isnull[column->attnum - 1] = false;
 }

@@ -6,6 +6,7 @@
 #include "regionclient/classify.h"
 
 #include "catalog/pg_type.h"
+#include "utils/builtins.h"
 
 static void
 add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
@@ -15,7 +16,11 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	bool		is_string = codec->typid == TEXTOID || codec->typid == VARCHAROID || codec->typid == BPCHAROID;
 	bool		has_wrong_length = geterrcode() == ERRCODE_INVALID_BINARY_REPRESENTATION;
 	rc_bytes	scratch = value;
+	rc_grouped_number number;
 	rc_value_class found = rc_classify(&scratch, 1, htable_text_bytes(column->name));
+
+	if (is_binary && geterrcode() == ERRCODE_DATETIME_VALUE_OUT_OF_RANGE)
+		errhint("If the number counts nanoseconds, give the column the option format 'epoch_nanoseconds'.");
 
 	/*
 	 * Hint only for binary and text encodings: nobody chooses the others by mistake, and their errors are more
@@ -27,6 +32,11 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	if (column->kind != HTABLE_COLUMN_KEY && (value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
 		errhint("If such a cell means NULL, add the option null '%s' to the column or table.",
 				value.len == 0 ? "" : "null");
+	else if (!is_binary && geterrcode() == ERRCODE_INVALID_TEXT_REPRESENTATION && value.len > 0 &&
+			 rc_grouped_number_parse(value, &number))
+		errhint("If these are thousands separators, declare the column as text, and remove them in a query or view%s.",
+				value.data[strspn((const char *) value.data, "+-0123456789")] != ',' ? " by the function replace" :
+				psprintf(", as in replace(%s, ',', '')::numeric", quote_identifier(column->name)));
 	else if (found.form == RC_FORM_TEXT)
 	{
 		if (is_binary && !is_string)

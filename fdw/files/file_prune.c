@@ -112,6 +112,7 @@ htable_pruner_create(HtableFileTable *table, List *quals, Index varno, ExprConte
 		*column = (PruningColumn) {
 			i, member, htable_file_type_create(type->base, type->base_typmod, table->options, table->fields[i].name)
 		};
+		column->type->unix_time = type->unix_time;
 		pruner->columns = lappend(pruner->columns, column);
 	}
 	return pruner;

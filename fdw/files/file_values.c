@@ -309,9 +309,21 @@ static bool
 report_number_without_unit(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
 	return report_invalid_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
-								"Declare the column as numeric, and convert it in the query, "
-								"for example by to_timestamp.",
+								type->base == TIMETZOID || type->base == INTERVALOID ?
+								"Declare the column as numeric, and convert it in the query." :
+								"Give the column a format such as 'epoch_seconds' or 'epoch_microseconds', or declare "
+								"it as numeric, and convert it in the query, for example by to_timestamp.",
 								bad);
+}
+
+/* Reads a number by the column's option "format".  pandas appends ".0" to the integers of a column with gaps. */
+static bool
+unix_time_to_datum(const HtableFileType *type, rc_bytes text, Datum *value, HtableBadValue *bad)
+{
+	if (text.len > 2 && memcmp(text.data + text.len - 2, ".0", 2) == 0)
+		text.len -= 2;
+	return type->unix_time->decode(type->unix_time, (const char *) text.data, text.len, value, bad) &&
+		htable_codec_check_domain(type->codec, *value, bad);
 }
 
 static bool
@@ -718,6 +730,9 @@ htable_file_text_to_datum(HtableFileType *type, rc_bytes text, HtableTextOrigin 
 			*value = (NullableDatum) {0, true};
 			return true;
 		}
+		/* Avro's own dates and times have a unit. */
+		if (type->unix_time != NULL && spelling != HTABLE_SPELLED_AS_POSTGRES)
+			return unix_time_to_datum(type, bare, &value->value, bad);
 		if (type->kind != HTABLE_FILE_OTHER && type->kind != HTABLE_FILE_JSON_TYPE)
 			text = bare;
 		if (type->kind == HTABLE_FILE_DATE && parse_iso_date(type, text, &value->value))

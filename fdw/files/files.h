@@ -118,6 +118,7 @@ typedef struct HtableFileType
 	TupleDesc	desc;
 	HtableFieldIndex *index;
 
+	HtableCodec *unix_time;		/* With the column option "format", the codec that reads its numbers; otherwise NULL. */
 	HtableCodec *with_zone;		/* For time and timestamp, the codec of the type with a zone; otherwise NULL. */
 	/* Whether the input function may silently drop a date, time of day or time zone, even in a nested value. */
 	bool		may_drop;

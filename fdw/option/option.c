@@ -525,7 +525,8 @@ static const HtableOption rows[] = {
 	.check = htable_check_value},
 	{AttributeRelationId, "format", HTABLE_OPTION_STRING, NULL, IN_COLUMN(format),
 		"Declares that all values are stored in one format: canonical, zeros for zero-padded digits, a date pattern "
-		"such as YYYYMMDD, epoch_days, epoch_seconds or epoch_milliseconds.",
+		"such as YYYYMMDD, epoch_days, epoch_seconds, epoch_milliseconds, epoch_microseconds or epoch_nanoseconds. "
+		"Files accept only the epoch formats.",
 	.check = htable_check_format},
 	{AttributeRelationId, "null", HTABLE_OPTION_STRING, NULL, IN_COLUMN(null),
 		"Overrides the table's option.",

@@ -73,6 +73,7 @@ typedef struct HtableValueFormat
 		HTABLE_SPELL_CANONICAL, HTABLE_SPELL_DIGITS, HTABLE_SPELL_EPOCH, HTABLE_SPELL_PATTERN
 	}			kind;
 	int64		unit;			/* Microseconds in one step of an epoch format. */
+	bool		in_nanoseconds;	/* The epoch format stores 1000 for each step. */
 	int			width;			/* Length in bytes of a value in a format of zeros or a date pattern. */
 
 	/* The remaining fields apply only to date patterns. */

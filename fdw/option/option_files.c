@@ -247,13 +247,15 @@ htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOpti
 		bool		is_csv_option = strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0;
 
 		if (is_csv_option ? table->format != HTABLE_FORMAT_CSV :
-			strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0 && strcmp(name, "prefer") != 0)
+			strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0 && strcmp(name, "prefer") != 0 &&
+			(strcmp(name, "format") != 0 || pg_strncasecmp(defGetString(lfirst(lc)), "epoch_", strlen("epoch_")) != 0))
 			ereport(ERROR,
 					(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
 					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the option \"%s\"",
 							NameStr(TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attname),
 							RelationGetRelationName(rel), name),
 					 is_csv_option ? errdetail("It needs \"format\" to be \"csv\".") :
+					 strcmp(name, "format") == 0 ? errdetail("Files have only formats such as \"epoch_seconds\".") :
 					 errdetail("It has no meaning in a table of files.")));
 	}
 	options->on_bad_value = table->on_bad_value;

@@ -111,6 +111,10 @@ htable_parse_format_option(const char *value, HtableValueFormat *format)
 		format->unit = USECS_PER_SEC;
 	else if (pg_strcasecmp(value, "epoch_milliseconds") == 0)
 		format->unit = USECS_PER_SEC / 1000;
+	else if (pg_strcasecmp(value, "epoch_microseconds") == 0)
+		format->unit = 1;
+	else if (pg_strcasecmp(value, "epoch_nanoseconds") == 0)
+		format->in_nanoseconds = true;
 	else if (strspn(value, "0") == len)
 	{
 		format->kind = HTABLE_SPELL_DIGITS;
@@ -126,6 +130,7 @@ htable_check_format(const char *value, const char **must)
 {
 	HtableValueFormat ignored;
 
-	*must = "\"canonical\", zeros, a date pattern, \"epoch_days\", \"epoch_seconds\" or \"epoch_milliseconds\"";
+	*must = "\"canonical\", zeros, a date pattern, \"epoch_days\", \"epoch_seconds\", \"epoch_milliseconds\", "
+		"\"epoch_microseconds\" or \"epoch_nanoseconds\"";
 	return htable_parse_format_option(value, &ignored);
 }

@@ -482,6 +482,7 @@ static HtableRangeSet *
 format_ranges(const HtableColumn *column, HtableCompare op, Datum value, Oid type)
 {
 	IntegerBound b = bound_of(value, type, getBaseType(column->typid), htable_format_unit(column->codec), op);
+	int64		zero = htable_format_zero(column->codec);
 	int64		lower;
 	int64		upper;
 
@@ -489,8 +490,9 @@ format_ranges(const HtableColumn *column, HtableCompare op, Datum value, Oid typ
 		elog(ERROR, "a range was pushed on a column without order");
 	if (!integer_interval(b, op, PG_INT64_MIN, PG_INT64_MAX, &lower, &upper))
 		return htable_ranges_none();
-	if (column->codec->key_order == HTABLE_KEY_SIGNED && lower < 0 && upper >= 0)
-		return htable_ranges_union(list_make2(counts_between(column, lower, -1), counts_between(column, 0, upper)));
+	if (column->codec->key_order == HTABLE_KEY_SIGNED && lower < zero && upper >= zero)
+		return htable_ranges_union(list_make2(counts_between(column, lower, zero - 1),
+											  counts_between(column, zero, upper)));
 	return counts_between(column, lower, upper);
 }
 

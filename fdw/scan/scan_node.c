@@ -99,6 +99,9 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 		htable_map_use(mapping, htable_plan_item(desc, HTABLE_PRIVATE_MAP_KEYS));
 	htable_map_restore(mapping, htable_plan_item(desc, HTABLE_PRIVATE_MAP_MEMBERS));
 	desc->decoder = htable_decoder_make(mapping, attnos, htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS));
+	/* A time range in the wrong unit selects wrong rows, which only their timestamps reveal. */
+	if (mapping->options->shape != HTABLE_SHAPE_ROW && htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS) != NIL)
+		desc->decoder->want_timestamp = true;
 	/* A DELETE needs the timestamps of all families. */
 	if (target == NIL || intVal(linitial(target)) == CMD_UPDATE)
 		desc->used = htable_used_families(mapping, desc->decoder->attnos);

@@ -777,6 +777,7 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 	htable_sampled_finish(sample.rows, sample.n, rows);
 	*dead = 0;
 	ExecDropSingleTupleTableSlot(sample.slot);
+	htable_warn_of_misread_time(decoder, false);
 	htable_decoder_report(decoder);
 	ereport(elevel,
 			(errmsg("\"%s\": read %.0f bytes of HBase table \"%s\" in %.0f calls; %d rows in sample, %.0f estimated total rows",

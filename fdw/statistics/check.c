@@ -433,6 +433,7 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 	check->sample_rows = sample_rows;
 	check->context = CurrentMemoryContext;
 	read_rows(check);
+	htable_warn_of_misread_time(check->table->decoder, false);
 	ExecDropSingleTupleTableSlot(check->slot);
 	put_results(check, result);
 	htable_audit_end(check->audit, WARNING);
