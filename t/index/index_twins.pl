@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableDeclarations qw(create_foreign create_twin store_randomly);
 use HTableTest qw(how_many);
 use HTableUtils qw(chance outcome pick plan_of);
 use List::Util qw(shuffle);
@@ -21,7 +22,7 @@ my %values = (
 	d => [ qw(0 1.5 1.50 -2 100 1e2 0.01), q{'NaN'::numeric} ], f => [ map {"'$_'::float8"} qw(0 -0 1 -1 NaN inf) ],
 	s => [ map {"'$_'"} '', 'x', 'x ', 'xy', 'y' ], n => [ 0 .. 3 ]);
 my @columns = qw(id a u d f s n);
-my $definition = 'id int NOT NULL, a int, u text COLLATE "C", d numeric, f float8, s char(2), n int';
+my %types = (a => 'int4', u => 'text', d => 'numeric', f => 'float8', s => 'char(2)', n => 'int4');
 my (%seen, @log);
 
 sub value_of { my ($column) = @_; return $column ne 'id' && chance(0.15) ? 'NULL' : pick(@{ $values{$column} }) }
@@ -107,13 +108,19 @@ $local->do('CREATE SCHEMA twin; SET search_path = twin');
 for my $layout ('plain', 'salted')
 {
 	my $name = $t->table($layout);
-	my ($salt, $family) = $layout eq 'salted' ? (q{, salt_buckets '3'}, 'e') : ('', 'c');
+	my $salt = $layout eq 'salted';
+	my $declaration = store_randomly([
+		{ name => 'id', type => 'int4', is_key => 1, not_null => 1,
+			ways => [ 'postgres', $salt ? qw(binary ordered) : () ] },
+		map { { name => $_, type => $types{$_}, collate => $_ eq 'u', ways => [qw(postgres postgres text)] } }
+			@columns[ 1 .. 6 ] ], is_salted => $salt, $salt ? (families => [qw(a b)]) : ());
+	my $options = $declaration->{options};
+	delete @$options{qw(salt_buckets key_prefix)} unless $salt;
+	@$options{qw(row_marker exclusive write_mode)} = ("$declaration->{columns}[1]{family}:_", 'on', 'transaction');
 	$t->htool("drop\t$name");
-	$local->do("CREATE TABLE t ($definition, PRIMARY KEY (id))");
-	$foreign->do(qq{SELECT htable_create_table('hbase', '$name', '["c", "e"]')});
-	$foreign->do("CREATE FOREIGN TABLE t ($definition) SERVER hbase OPTIONS (table_name '$name', family 'c', key 'id',"
-		. " row_marker 'c:_', encoding 'postgres', exclusive 'on', write_mode 'transaction'$salt)");
-	$foreign->do("ALTER TABLE t ALTER d OPTIONS (column '$family:d')");
+	$local->do(create_twin($declaration, 't'));
+	$foreign->do($_) for qq{SELECT htable_create_table('hbase', '$name', '["a", "b", "c"]')},
+		create_foreign($declaration, 't', $name);
 	# Rows that few predicates match make the indexes worth using.
 	both($_) for q{INSERT INTO t SELECT i, i, 'z' || i, -i, -i, 'z', 0 FROM generate_series(1000, 2500) i},
 		'ALTER TABLE t ADD CONSTRAINT by_u UNIQUE (u)', 'CREATE UNIQUE INDEX i0 ON t (a, d)',

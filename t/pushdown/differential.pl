@@ -339,6 +339,7 @@ for my $i (0 .. $#models)
 	$model->create_local($db);
 	$model->create_halves($db, $i % 2 ? 'small_answers' : undef);
 	create_join_table($model);
+	$db->do("SET client_min_messages = error; ANALYZE f_$model->{name}") if ($i + $seed) % 3 == 0;
 }
 note(sprintf 'tables made in %.1f s', (now_ms() - $begin) / 1000);
 

@@ -25,6 +25,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableDeclarations qw(create_foreign create_twin store_randomly);
 use HTableSwitches qw(set_switches shuffle_switches);
 use HTableTest qw(put how_many);
 use HTableValues qw(rnd pick chance);
@@ -95,32 +96,29 @@ sub literal
 
 # ---- tables ----
 
+sub create
+{
+	my ($name, $declaration, %d) = @_;
+	my $hbase = $t->table($name);
+	$t->htool("create\t$hbase\t" . ($d{families} // 'cf,VERSIONS=3;attr') . "\t5\tg\tp\t\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x20", @{ $d{script} // [] });
+	$db->do($_) for create_foreign($declaration, "f_$name", $hbase), create_twin($declaration, "l_$name");
+	return { name => $name, hbase => $hbase, %d };
+}
+
+# Creates a table whose encodings are given, since its values or statements need them.
 sub declare
 {
 	my ($name, %d) = @_;
-	my $hbase = $t->table($name);
-	my $model = { name => $name, hbase => $hbase, %d };
-	my $list = sub {
-		my ($foreign) = @_;
-		my @lines = 'k ' . $d{key}{type} . ($foreign ? " OPTIONS (column ':key', encoding '$d{key}{encoding}')" : '')
-			. ($d{key}{type} eq 'text' ? ' COLLATE "C"' : '') . ' NOT NULL';
-		for my $c (@{ $d{columns} })
-		{
-			my $type = $c->{type} eq 'map' ? 'jsonb' : $c->{type} . ($c->{modifier} // '');
-			my $options = $c->{type} eq 'map' ? "column 'attr:'" : "encoding '$c->{encoding}'";
-			$options .= ", column '$c->{family}:$c->{name}'" if $c->{family};
-			$options .= ", column 'cf:1', element '$c->{element}'" if $c->{element};
-			push @lines, "$c->{name} $type" . ($foreign ? " OPTIONS ($options)" : '') . ($c->{needed} ? ' NOT NULL' : '')
-				. ($c->{extra} // '');
-		}
-		push @lines, @{ $d{constraints} // [] };
-		return join ', ', @lines;
-	};
-	$t->htool("create\t$hbase\t" . ($d{families} // 'cf,VERSIONS=3;attr') . "\t5\tg\tp\t\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x20", @{ $d{script} // [] });
-	$db->do("CREATE FOREIGN TABLE f_$name (" . $list->(1) . ") SERVER hbase OPTIONS (table_name '$hbase', family 'cf'"
-		. ($d{options} // '') . ')');
-	$db->do("CREATE TABLE l_$name (" . $list->(0) . ($d{duplicates} ? '' : ', PRIMARY KEY (k)') . ')');
-	return $model;
+	my $key = { name => 'k', type => $d{key}{type}, collate => $d{key}{type} eq 'text', not_null => 1,
+		options => { column => ':key', encoding => $d{key}{encoding} } };
+	my @columns = map {
+		{ %$_, type => $_->{type} . ($_->{modifier} // ''), not_null => $_->{needed},
+			options => $_->{type} eq 'map' ? { column => 'attr:' } : { encoding => $_->{encoding},
+				$_->{family} ? (column => "$_->{family}:$_->{name}") : (),
+				$_->{element} ? (column => 'cf:1', element => $_->{element}) : () } }
+	} @{ $d{columns} };
+	return create($name, { shape => 'row', key => [$key], columns => [ $key, @columns ], constraints => $d{constraints},
+		options => { family => 'cf', $d{marker} ? (row_marker => $d{marker}) : () }, has_equal_keys => $d{duplicates} }, %d);
 }
 
 my @text_types = qw(text int4 int8 float8 numeric bool timestamptz date uuid bytea jsonb);
@@ -135,38 +133,48 @@ sub columns
 
 my @text_keys = map { "'$_'" } 'a', 'b', 'f', 'g', 'h', 'k-1', 'k-2', 'p', 'q', "\xC3\xA9", ' ', 'z';
 my $text = declare('text', key => { type => 'text', encoding => 'text' }, keys => \@text_keys,
-	options => ", row_marker 'cf:_'", columns => [ columns('text', @text_types), { name => 'm', type => 'map', encoding => 'text' } ]);
+	marker => 'cf:_', columns => [ columns('text', @text_types), { name => 'm', type => 'map', encoding => 'text' } ]);
 my $binary = declare('binary', key => { type => 'int8', encoding => 'binary' }, keys => [ -5 .. 8, 1000 ],
 	columns => [ columns('binary', @binary_types), { name => 'n', type => 'int8', encoding => 'binary', needed => 1 } ]);
 my $phoenix = declare('phoenix', key => { type => 'text', encoding => 'phoenix' }, keys => \@text_keys,
-	options => ", row_marker 'cf:\\x00\\x00\\x00\\x00'",
+	marker => 'cf:\x00\x00\x00\x00',
 	# Phoenix keeps no scale
 	columns => [ map { $_->{type} eq 'numeric' ? { %$_, modifier => '(30,8)' } : $_ }
 		columns('phoenix', qw(text int2 int4 int8 float4 float8 numeric bool timestamptz date bytea)) ]);
 # all columns are one cell; unknown ones are between them
 my $one_cell = declare('one_cell', key => { type => 'text', encoding => 'phoenix' }, keys => \@text_keys,
-	options => ", row_marker 'cf:\\x00\\x00\\x00\\x00'",
+	marker => 'cf:\x00\x00\x00\x00',
 	columns => [ map { { %$_, element => 2 * substr $_->{name}, 1 } } columns('phoenix', qw(text int4 int8 bool date)) ]);
-my $salted = declare('salted', key => { type => 'text', encoding => 'ordered' }, keys => \@text_keys,
-	options => ", row_marker 'cf:_', salt_buckets '9'", columns => [ columns('text', qw(text int4 numeric jsonb)) ]);
-# cells of a row in three families; and where one keeps long cells in files of their own
+
+# Creates a table with a random key encoding and random families.  Its cells keep all values of %pool.
+sub declare_randomly
+{
+	my ($name, %wanted) = @_;
+	my @columns = map { { %$_, ways => [qw(text postgres)] } } columns('text', qw(text text int4 text jsonb numeric text));
+	my $key = { name => 'k', type => 'text', is_key => 1, collate => 1, not_null => 1 };
+	my $declaration = store_randomly([ $key, @columns ], %wanted);
+	$declaration->{options}{row_marker} = "$columns[0]{family}:_";
+	return create($name, $declaration, keys => \@text_keys, columns => \@columns, families => 'a,VERSIONS=3;b;c');
+}
+
+my $salted = declare_randomly('salted', is_salted => 1);
+my $families = declare_randomly('families', families => [qw(a b c)]);
+# cells of a row in three families, of which one keeps long cells in files of their own
 my @spread = columns('text', qw(text text int4 text jsonb numeric text));
 $_->{family} = (qw(cf b c))[ substr($_->{name}, 1) % 3 ] for @spread;
-my $families = declare('families', key => { type => 'text', encoding => 'text' }, keys => \@text_keys,
-	options => ", row_marker 'cf:_'", families => 'cf,VERSIONS=3;b;c', columns => \@spread);
 my $mob = declare('mob', key => { type => 'text', encoding => 'text' }, keys => \@text_keys,
 	families => 'cf,VERSIONS=3;b,VERSIONS=3,IS_MOB=true,MOB_THRESHOLD=4;c', columns => [ @spread,
 		{ name => 'n', type => 'int4', encoding => 'binary', needed => 1 } ]);
 # one number, several keys: each is a row of its own
 my $loose = declare('loose', key => { type => 'int4', encoding => 'text' }, keys => [ 1 .. 9 ], duplicates => 1,
-	options => ", row_marker 'cf:_'", columns => [ columns('text', 'text', 'int4', 'bool') ],
+	marker => 'cf:_', columns => [ columns('text', 'text', 'int4', 'bool') ],
 	script => [ map { put('tap_dml_loose', $_->[0], 'cf', 'c2', $_->[1], 1000) }
 		[ '7', '1' ], [ '007', '002' ], [ '+7', '3' ], [ '08', '4' ] ]);
 $db->do("INSERT INTO l_loose (k, c2) VALUES (7, 1), (7, 2), (7, 3), (8, 4)");
 my $watched = declare('watched', key => { type => 'text', encoding => 'text' }, keys => \@text_keys,
-	options => ", row_marker 'cf:_'", constraints => [ 'CHECK (c2 < 5000000)', 'CHECK (c2 IS NULL OR c2 + c3 < 9000000)' ],
+	marker => 'cf:_', constraints => [ 'CHECK (c2 < 5000000)', 'CHECK (c2 IS NULL OR c2 + c3 < 9000000)' ],
 	columns => [ columns('text', 'text', 'int4', 'int4', 'bool'),
-		{ name => 'g', type => 'int4', encoding => 'binary', generated => 1, extra => ' GENERATED ALWAYS AS (c2 % 1000 * 2) STORED' } ]);
+		{ name => 'g', type => 'int4', encoding => 'binary', generated => 'c2 % 1000 * 2' } ]);
 $db->do('CREATE TABLE seen (place serial, who text, what text, before text, after text)');
 $db->do(<<'SQL');
 CREATE FUNCTION watch() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -203,6 +211,7 @@ sub condition
 	return "TABLE.k = $key" if $kind <= 2;
 	return "TABLE.k IN ($key, " . pick(@{ $model->{keys} }) . ')' if $kind == 3;
 	return "TABLE.k >= $key" if $kind == 4;
+	return "TABLE.k = $key AND TABLE.m->>'p' = '1'" if $model == $text && chance(0.3);
 	my $column = pick(grep { $_->{type} !~ /json|map/ } @columns);
 	return "TABLE.$column->{name} IS " . pick('NULL', 'NOT NULL') if $kind == 5;
 	return "TABLE.$column->{name} " . pick('=', '<', '>=', '<>') . ' ' . literal($column, 0);
