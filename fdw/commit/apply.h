@@ -78,7 +78,7 @@ typedef enum HtableRowOutcome
 typedef struct HtableRowChange
 {
 	rc_bytes	key;
-	Oid			relid;			/* Foreign table whose privileges decide whether messages show the key. */
+	Oid			relid;			/* Foreign table of the change, whose privileges decide what messages show. */
 	rc_netrow	net;
 	HtableRowState state;		/* Lookup result from which timestamps and delete markers are derived. */
 	bool		state_is_complete;	/* The statement has read all cells and markers that COMMIT would look up. */

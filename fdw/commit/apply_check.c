@@ -533,27 +533,57 @@ version_is_unchanged_and_writable(const HtableApply *apply, const HtableHistory 
 	return !there || rc_bytes_equal(htable_find_version(raw, version)->value, version->seen);
 }
 
+/* Returns the number of newer timestamps that the column of a cell has in a raw row. */
+static int
+count_newer_versions(const rc_row *raw, const rc_cell *cell)
+{
+	int			n = 0;
+
+	for (; cell > raw->cells &&
+		 htable_name_compare(cell[-1].family, cell[-1].qualifier, cell->family, cell->qualifier) == 0; cell--)
+		n += cell[-1].timestamp != cell->timestamp;
+	return n;
+}
+
+static int
+max_versions_of_table(Oid relid)
+{
+	const HtableMapping *mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
+
+	return mapping != NULL ? mapping->max_versions : RC_ALL_VERSIONS;
+}
+
 /*
- * Drops a DELETE's conditions that a version is absent where HBase has it beneath a newer one.  A scan omits such a
- * version if it exceeds the family's VERSIONS or the option max_versions, so it proves no concurrent write.
+ * Corrects a DELETE's conditions that versions are absent, where its scan has omitted them.  One beyond the family's
+ * VERSIONS is deleted too, since it could reappear.  One beyond the option max_versions is neither tested nor deleted,
+ * and that is also assumed if the family's limit is unknown.
  */
 static void
-ignore_versions_that_scans_omit(rc_netrow *net, const rc_row *raw)
+account_for_versions_that_scans_omit(const HtableApply *apply, const HtableHistory *history, HtableRowChange *row,
+									 const rc_row *raw)
 {
-	rc_net_version *kept = palloc_extended(sizeof(rc_net_version) * net->nversions, MCXT_ALLOC_HUGE);
+	rc_net_version *kept = palloc_extended(sizeof(rc_net_version) * row->net.nversions, MCXT_ALLOC_HUGE);
 	size_t		n = 0;
 
-	for (const rc_net_version *version = net->versions; version < net->versions + net->nversions; version++)
+	for (size_t i = 0; i < row->net.nversions; i++)
 	{
-		const rc_cell *cell = version->compared && version->seen.data == NULL && version->value.data == NULL ?
-			htable_find_version(raw, version) : NULL;
+		rc_net_version version = row->net.versions[i];
+		bool		is_unexpected = version.compared && version.seen.data == NULL && version.value.data == NULL &&
+			htable_history_version_is_visible(history, version.family, version.qualifier, version.timestamp);
+		int			newer = is_unexpected ? count_newer_versions(raw, htable_find_version(raw, &version)) : 0;
+		const HtableFamilies *families = newer == 0 ? NULL :
+			htable_families_learn(apply->connection, apply->table_name,
+								  htable_session_connect_timeout(apply->connection), &(rc_error) {0});
+		const HtableFamily *family = families != NULL ? htable_families_find(families, version.family) : NULL;
 
-		if (cell == NULL || cell == raw->cells ||
-			htable_name_compare(cell[-1].family, cell[-1].qualifier, cell->family, cell->qualifier) != 0)
-			kept[n++] = *version;
+		if (family != NULL && newer >= family->max_versions)
+			version.compared = false;
+		else if (newer > 0 && (family == NULL || newer >= max_versions_of_table(row->relid)))
+			continue;
+		kept[n++] = version;
 	}
-	net->versions = kept;
-	net->nversions = n;
+	row->net.versions = kept;
+	row->net.nversions = n;
 }
 
 static void
@@ -563,13 +593,13 @@ check_versions_against_raw_row(void *ctx, int index, const rc_row *raw)
 	HtableRowChange *row = list_nth(check->rows, index);
 
 	check->checked[index] = true;
-	ignore_versions_that_scans_omit(&row->net, raw);
 	if (!rc_bytes_equal(check->key, row->key))
 	{
 		check->key = row->key;
 		check->history = htable_history_make(false);
 		htable_history_add_row(check->history, raw);
 	}
+	account_for_versions_that_scans_omit(check->apply, check->history, row, raw);
 	for (size_t i = 0; i < row->net.nversions; i++)
 	{
 		if (!version_is_unchanged_and_writable(check->apply, check->history, raw, &row->net.versions[i]))

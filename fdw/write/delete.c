@@ -77,7 +77,9 @@ join_parts(const HtableStoredRow *parts, int n)
 static void
 delete_versions(HtableModify *modify, const HtableStoredRow *all)
 {
-	HtableRowChange change = {all->key,.state = HTABLE_NO_STATE,.sql_rows = modify->change->nparts};
+	HtableRowChange change = {
+		all->key, modify->mapping->relid,.state = HTABLE_NO_STATE,.sql_rows = modify->change->nparts
+	};
 	rc_netrow	read = {.ncells = 0};
 	rc_net_version *versions;
 	int			n = 0;

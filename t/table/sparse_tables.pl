@@ -48,8 +48,17 @@ for my $mode (qw(through transaction))
 			"$mode: a version that the scan of family $case->[0] omits is no conflict");
 		is(outcome($db, "DELETE FROM history WHERE k = 'b' RETURNING at, y"), '1000,NULL; 2000,2',
 			'... also if the newer one is deleted first');
+		is(outcome($db, "SELECT y FROM history WHERE k = 'b'"), $case->[1] ? 1 : '',
+			'... and it remains only if its family keeps it');
 	}
 }
+
+$prefix++;
+declare('history', "k text, $at, $x, z int", "key 'k', family 'a', shape 'versions', insert_mode 'upsert'");
+$db->do($_) for "INSERT INTO history VALUES ('a', 1000, 1, NULL), ('a', 2000, 2, 2)", 'BEGIN',
+	'DELETE FROM history WHERE z IS NULL';
+$t->connect->do("INSERT INTO history (k, at, z) VALUES ('a', 1000, 7)");
+is(outcome($db, 'COMMIT'), 'SQLSTATE 40001', 'a concurrent write of an older version is a conflict');
 
 for my $type (qw(int bool))
 {
