@@ -180,14 +180,22 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	double		short_trial = TRIAL_SEEKS / reads / passes / Max(info->mapping->options->salt_buckets, 1);
 	bool		is_guess = groups_are_guessed(rel) && info->mapping->options->can->has_servers;
 	double		trial = is_guess ? Max(affordable, short_trial) : -1;
+	bool		must_stay_reversed = boolVal(linitial(path->fdw_private)) && path->path.pathkeys != NIL;
+	double		most_groups = groups;
 
-	/* If seeking pays only where key parts depend on each other, a short trial finds out whether they do. */
+	/*
+	 * If seeking pays only where key parts depend on each other, a short trial finds out whether they do.  If they do
+	 * not, the scan must be free to read the rest forward, so it promises no descending order.
+	 */
 	if (fewest_groups < groups && info->mapping->options->can->has_servers &&
+		(!must_stay_reversed || htable_takes_whole(root)) &&
 		cost_of_seeking_all_groups(&path->path, groups, reads * passes) + steps_back * groups >=
 		all_rows * (1 - groups * count * passes / path->path.rows))
 	{
 		groups = fewest_groups;
 		trial = Max(trial, short_trial);
+		if (must_stay_reversed)
+			path->path.pathkeys = promised = NIL;
 	}
 	store_seek_params_in_path(path, promised, rows, count, trial,
 							  Max(MAX_ACTUAL_TO_ESTIMATED_READS * groups * reads + EXTRA_READS_ALLOWED_FOR_DISTINCT,
@@ -203,5 +211,5 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 		path->path.total_cost += share_of_rejected_rows_passed(root, rel, rows, groups * count / path->path.rows) *
 			HTABLE_REVERSE_STEP_ROWS * info->row.read *
 			Max(htable_cost_rows_read(root, rel, &info->restrictions) - path->path.rows, 0);
-	path->path.rows = Min(path->path.rows, clamp_row_est(groups * count * passes));
+	path->path.rows = Min(path->path.rows, clamp_row_est(most_groups * count * passes));
 }

@@ -142,7 +142,8 @@ my $of_devices = q{tenant int [encoding 'postgres'], device int [encoding 'postg
 my $hours = q{timestamptz '2026-01-01' + g * interval '1 h' FROM generate_series(1, 60) d, generate_series(1, 400) g};
 my $newest_of_each = 'SELECT DISTINCT ON (tenant, device) * FROM {T} ORDER BY tenant, device, at DESC';
 declare($of_devices, "SELECT d % 30, d, $hours");
-needs(200, 'skip_scan', $_) for $newest_of_each, 'SELECT device, max(at) FROM {T} GROUP BY device ORDER BY device';
+needs(200, 'skip_scan', $_) for $newest_of_each, 'SELECT device, max(at) FROM {T} GROUP BY device ORDER BY device',
+	'SELECT DISTINCT ON (tenant, device) * FROM {T} ORDER BY tenant DESC, device DESC, at DESC';
 $db->do(q{CREATE TABLE wanted AS SELECT i AS tenant, date '2026-01-02' AS day FROM generate_series(5, 7) i});
 $db->do('ANALYZE wanted');
 needs(3 * 2 * 400, 'key_range',
@@ -150,6 +151,8 @@ needs(3 * 2 * 400, 'key_range',
 declare($of_devices, "SELECT g % 100, d, $hours");
 cmp_ok(sent('RPCs', 'SELECT DISTINCT tenant, device FROM {T}'), '<', 60,
 	'a short trial finds groups of independent parts small');
+like(far_plan('SELECT DISTINCT ON (tenant, device) * FROM {T} ORDER BY tenant DESC, device DESC, at DESC'),
+	qr/Sort Key/, '... and then reads the rest forward');
 
 declare('k text []', q{SELECT 'k_' || generate_series(1000, 2999)});
 needs(10, 'key_range', "SELECT * FROM {T} WHERE $_ ORDER BY k")
