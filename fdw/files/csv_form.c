@@ -27,7 +27,7 @@ typedef struct LineShape
 	int			filled;			/* Number of fields that are not blank. */
 	int			values;			/* Number of fields that are numbers or dates. */
 	int			unnamed;		/* Number of blank fields before the first filled one. */
-	bool		has_missing_number; /* Whether a field is NA, NaN or Inf, as R and pandas write them. */
+	int			missing_numbers;	/* Number of fields that are NA, NaN or Inf, as R and pandas write them. */
 	int			names;			/* Number of fields that are names of columns, counted up to Examination.enough. */
 	bool		begins_with_value;	/* Whether the first filled field is a number or a date. */
 	rc_bytes	last_field;
@@ -165,7 +165,7 @@ peek_line(const Examination *exam, char delimiter, const char **at, LineShape *l
 			line->fields++;
 			line->filled += field.len > 0;
 			line->unnamed += line->filled == 0;
-			line->has_missing_number |= is_missing_number(field);
+			line->missing_numbers += is_missing_number(field);
 			line->values += field.len > 0 && !(htable_notation_of_text(field) & HTABLE_NOTATIONS_IMPORTED_AS_TEXT);
 			line->begins_with_value |= line->filled == 1 && line->values == 1;
 			for (int i = 0; i < exam->table->nfields && line->names < exam->enough; i++)
@@ -378,14 +378,16 @@ find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
 	if (header < 0 || 2 * regular <= n - header)
 		return (HeaderCandidate) {0};
 	/*
-	 * Leading fields without names are the row labels of R and pandas.  Such a line is a title only if the next one
-	 * looks like a header too, and even then it is no proven one.
+	 * Leading fields without names are the row labels of R and pandas.  Such a line is a title only if it is a phrase,
+	 * or if the next one looks like a header too, and even then it is no proven one.
 	 */
 	is_proven = fullest + 1 < n && lines[fullest + 1].values > 0;
 	has_row_labels = lines[header].unnamed > 0 && lines[header].unnamed + lines[header].filled == width;
 	if (fullest > header && lines[fullest].values == 0 && is_title(&lines[header], &lines[fullest]) &&
-		(has_row_labels ? width > 2 && is_proven && !lines[fullest].has_missing_number :
-		 is_proven || lines[header].filled == 1))
+		(!has_row_labels ? is_proven || lines[header].filled == 1 :
+		 width > 2 && (is_proven ? lines[fullest].missing_numbers < lines[fullest + 1].values :
+					   lines[header].filled == 1 &&
+					   memchr(lines[header].last_field.data, ' ', lines[header].last_field.len) != NULL)))
 		header = fullest;
 	if (header + 1 < n && lines[header + 1].fields != width)
 		return (HeaderCandidate) {0};

@@ -38,6 +38,7 @@ typedef struct FileImport
 	/* The delimiter and the lines above the header of the sampled CSV files: 0 before the first, -1 if they differ. */
 	int			delimiter;
 	int			skip_lines;
+	int			lines_above_record;	/* Number of lines above the first sampled CSV record. */
 } FileImport;
 
 /* ---- types ---- */
@@ -379,6 +380,8 @@ add_csv_fields(FileImport *import, const HtableFileReadState *read, bool is_firs
 		check_csv_delimiter_and_header(import, read, read->names != NULL ? read->names : read->texts);
 		note_form_of_csv_file(import, read);
 	}
+	if (has_values && import->lines_above_record == 0)
+		import->lines_above_record = (int) read->line - 1;
 	for (int i = 0; i < read->ntexts; i++)
 	{
 		rc_bytes	name = read->names != NULL ? read->names[i] : htable_text_bytes(psprintf("column%d", i + 1));
@@ -737,8 +740,9 @@ append_column_definitions(StringInfo sql, const FileImport *import)
 			ereport(NOTICE,
 					(errmsg("a field without a name gets no column"),
 					 import->table.options->format != HTABLE_FORMAT_CSV ? 0 :
-					 errhint("To read it, import with the options header 'off' and skip_lines '%d', "
-							 "and rename the columns.", import->table.options->skip_lines + 1)));
+					 errhint("To read it, import with the options header 'off', delimiter %s, skip_lines '%d', "
+							 "and rename the columns.", htable_format_delimiter(import->table.options->delimiter[0]),
+							 Max(import->lines_above_record, 1))));
 			continue;
 		}
 		text = pnstrdup(text, len);

@@ -166,7 +166,7 @@ for (
 is(imported($_->[0], '', $names), $_->[1], "the header $_->[1] stays")
 	for [ "#,name\n1,a\n", '# name' ], [ "# id,name\nx,a\ny,b\n", '# id name' ], [ "a, b\nx,y\n", 'a b' ];
 is(imported($_->[0]), "$_->[1] NOTICE:  a field without a name gets no column HINT:  To read it, import with the"
-	. " options header 'off' and skip_lines '1', and rename the columns.", "pandas' index is no title")
+	. " options header 'off', delimiter ',', skip_lines '1', and rename the columns.", "pandas' index is no title")
 	for [ ",a\nx,y\n", 'y' ], [ ",a\nx,y\nz,1\n", 'y 1' ], [ ",name,size\na,Ann,XL\nb,Bob,38\n", 'Ann|XL Bob|38' ];
 is(imported(qq(price,sizes\n1.250,"38,40"\n2.125,"40,42"\n)) =~ s/ NOTICE.*//r, '1.250|38,40 2.125|40,42',
 	'a quoted list is no decimal comma beside points');
@@ -211,12 +211,17 @@ for (
 like(imported(@$_[ 0, 1 ], 'SELECT count(*) FROM arrived'), qr/^3 /, 'every record follows ' . $_->[0] =~ s/\n.*//sr)
 	for [qq("","score"\n"ann",NA\n"bob",7\n"cy",9\n)], [qq("";"name"\n"a";"x"\n"b";"y"\n"c";"z"\n)],
 	[",,,label,n\neu,web,a,new,NaN\neu,shop,b,old,3\nus,web,c,new,4\n"], [",,label\neu,a,new\neu,b,old\nus,c,new\n"];
-like(imported(",,Total\nid,name,n\n1,a,2\n2,b,3\n"), qr/^1\|a\|2 2\|b\|3 WARNING.*skip_lines '0'/,
-	'a title that ends in the last field is skipped with a warning');
-my $labeled = "Report\n\n,low,high\n2025-03-01,1,2\n2025-03-02,3,4\n";
-like(imported($labeled), qr/^1\|2 3\|4 .*HINT: .*header 'off' and skip_lines '3'/,
-	'the notice of row labels has a hint');
-is(imported($labeled, "header 'off', skip_lines '3'"), '2025-03-01|1|2 2025-03-02|3|4', '... which reads them');
+like(imported($_), qr/^1\|a\|2 2\|b\|3 WARNING.*skip_lines '0'/, 'a title in the last field is skipped with a warning')
+	for map {",,Total\n$_\n1,a,2\n2,b,3\n"} 'id,name,n', 'id,name,NA';
+like(imported(",,Printed by HR\nname,dept,city\nann,it,rome\n"), qr/^ann\|it\|rome WARNING/, '... also above only text');
+for my $labeled (map {"$_,low,high\n2025-03-01,1,2\n2025-03-02,3,4\n"} '', "\n", "Report\n\n", "# a\n# b\n")
+{
+	for my $file ($labeled, $labeled =~ tr/,/;/r, $labeled =~ tr/,/\t/r)
+	{
+		my ($options) = imported($file) =~ /^1\|2 3\|4 .*HINT: .* options (.*), and rename/;
+		is(imported($file, $options), '2025-03-01|1|2 2025-03-02|3|4', "the notice's hint reads row labels: $options");
+	}
+}
 
 # ---- a guess is proved or announced ----
 
