@@ -196,6 +196,13 @@ extern bool htable_collation_is_bytewise(Oid collation);
 /* Times from this one on (ms since 1970) do not fit into timestamptz, and are shown as infinity. */
 #define HTABLE_FIRST_INFINITE_MS	(END_TIMESTAMP / 1000 + HTABLE_EPOCH_SHIFT_MS)
 
+/* Is the time between 1980 and 2200?  A thousand times any such number lies well beyond the year 9999. */
+static inline bool
+htable_instant_is_plausible(int64 ms)
+{
+	return ms >= INT64CONST(315532800000) && ms < INT64CONST(7258118400000);
+}
+
 #define NSECS_PER_SEC	1000000000
 
 /* Rounds nanoseconds to microseconds with the arithmetic of PostgreSQL's timestamp input, so that ties round alike. */

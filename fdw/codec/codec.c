@@ -395,12 +395,6 @@ null_form(HtableEncoding encoding, bool descending, Oid base_type)
 	return (rc_bytes) {NULL, 0};
 }
 
-Oid
-htable_codec_base_type(const HtableCodec *codec)
-{
-	return ((const HtableCodecState *) codec)->base_type;
-}
-
 bool
 htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *value, HtableBadValue *bad)
 {

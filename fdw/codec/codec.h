@@ -101,9 +101,6 @@ extern HtableCodec *htable_codec_make(const HtableColumnOptions *options, Oid ty
 /* Copies a codec into the current memory context.  The copy shares no run-time caches with the original. */
 extern HtableCodec *htable_codec_copy(const HtableCodec *codec);
 
-/* Returns the codec's type, or its base type if it is a domain. */
-extern Oid	htable_codec_base_type(const HtableCodec *codec);
-
 /* Decodes a row key.  A key is never NULL, so the bytes that represent NULL are a bad value (22004). */
 extern bool htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *value,
 									HtableBadValue *bad);
@@ -166,8 +163,14 @@ extern bool htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *up
  */
 extern int	htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out);
 
-/* If the codec stores dates or timestamps as a count since 1970, returns its unit in nanoseconds; otherwise 0. */
-extern int64 htable_codec_unix_time_unit_ns(const HtableCodec *codec);
+/*
+ * If the codec reads dates or timestamps as seconds, milliseconds or microseconds since 1970, returns the name of the
+ * next finer unit; otherwise NULL.
+ */
+extern const char *htable_codec_finer_unit(const HtableCodec *codec);
+
+/* Would the date or timestamp be a plausible one if its number counted that finer unit? */
+extern bool htable_value_suggests_finer_unit(const HtableCodec *codec, Datum value);
 
 /* Do two codecs of one type have the same format, or both none? */
 extern bool htable_codecs_have_same_format(const HtableCodec *a, const HtableCodec *b);

@@ -507,18 +507,29 @@ htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, 
 	return kind;
 }
 
-int64
-htable_codec_unix_time_unit_ns(const HtableCodec *codec)
+const char *
+htable_codec_finer_unit(const HtableCodec *codec)
 {
-	Oid			type = htable_codec_base_type(codec);
+	Oid			type = ((const HtableCodecState *) codec)->base_type;
 	const HtableValueFormat *format = codec->counting != NULL ? &codec->counting->format : NULL;
 
 	if (type != TIMESTAMPOID && type != TIMESTAMPTZOID && type != DATEOID)
-		return 0;
-	if (format != NULL)
-		return format->kind != HTABLE_SPELL_EPOCH ? 0 : format->in_nanoseconds ? 1 : format->unit * 1000;
-	return codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_ORDERED ?
-		NSECS_PER_SEC / 1000 : 0;
+		return NULL;
+	if (format == NULL)
+		return codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_ORDERED ?
+			"microseconds" : NULL;
+	if (format->kind != HTABLE_SPELL_EPOCH || format->in_nanoseconds || format->unit > USECS_PER_SEC)
+		return NULL;
+	return format->unit == USECS_PER_SEC ? "milliseconds" : format->unit == 1 ? "nanoseconds" : "microseconds";
+}
+
+bool
+htable_value_suggests_finer_unit(const HtableCodec *codec, Datum value)
+{
+	int64		ms = ((const HtableCodecState *) codec)->base_type == DATEOID ? DatumGetDateADT(value) * MS_PER_DAY :
+		DatumGetTimestamp(value) / 1000;
+
+	return htable_instant_is_plausible((ms + HTABLE_EPOCH_SHIFT_MS) / 1000);
 }
 
 bool

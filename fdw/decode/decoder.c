@@ -72,8 +72,7 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 			continue;
 		if (wanted)
 			decoder->attnos = bms_add_member(decoder->attnos, i + 1);
-		if (wanted && column->codec != NULL && htable_codec_unix_time_unit_ns(column->codec) > 1 &&
-			htable_codec_unix_time_unit_ns(column->codec) <= NSECS_PER_SEC)
+		if (wanted && column->codec != NULL && htable_codec_finer_unit(column->codec) != NULL)
 			decoder->unix_times = lappend(decoder->unix_times, column);
 		if (column->kind == HTABLE_COLUMN_KEY)
 		{

@@ -24,7 +24,7 @@ typedef struct HtableWanted
 typedef struct HtableMisreadTime
 {
 	AttrNumber	attnum;			/* 0 if there is none. */
-	int64		unit_ns;		/* The likely unit, in nanoseconds. */
+	bool		in_nanoseconds;	/* For a ":timestamp" column: the unit is not microseconds. */
 } HtableMisreadTime;
 
 typedef struct HtableDecoder

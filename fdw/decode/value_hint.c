@@ -32,8 +32,8 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	if (column->kind != HTABLE_COLUMN_KEY && (value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
 		errhint("If such a cell means NULL, add the option null '%s' to the column or table.",
 				value.len == 0 ? "" : "null");
-	else if (!is_binary && geterrcode() == ERRCODE_INVALID_TEXT_REPRESENTATION && value.len > 0 &&
-			 rc_grouped_number_parse(value, &number))
+	else if (!is_binary && codec->format == NULL && geterrcode() == ERRCODE_INVALID_TEXT_REPRESENTATION &&
+			 value.len > 0 && rc_grouped_number_parse(value, &number))
 		errhint("If these are thousands separators, declare the column as text, and remove them in a query or view%s.",
 				value.data[strspn((const char *) value.data, "+-0123456789")] != ',' ? " by the function replace" :
 				psprintf(", as in replace(%s, ',', '')::numeric", quote_identifier(column->name)));

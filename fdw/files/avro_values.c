@@ -48,11 +48,11 @@ convert_to_datum_via_text(HtableFileType *type, const rc_avro_value *value, Null
 	 * Reject a number for a date or time column: the input function would take 20240101 for a date and 123456 for a
 	 * time.
 	 */
-	if (is_number && is_date_or_time_type(type))
+	if (is_number && is_date_or_time_type(type) && type->unix_time == NULL)
 		return htable_file_value_error(bad, ERRCODE_INVALID_DATETIME_FORMAT,
 								 "The schema does not say whether it counts days, seconds or milliseconds. "
 								 "Declare the column as bigint or numeric, and convert it in the query, "
-								 "for example with to_timestamp.",
+								 "for example with to_timestamp, or give it a format such as 'epoch_seconds'.",
 								 psprintf("an Avro number cannot be read as type %s", format_type_be(type->base)));
 	initStringInfo(&text);
 	return htable_avro_append_text_form(value, false, &text, bad) &&

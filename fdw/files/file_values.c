@@ -320,10 +320,22 @@ report_number_without_unit(const HtableFileType *type, rc_bytes text, HtableBadV
 static bool
 unix_time_to_datum(const HtableFileType *type, rc_bytes text, Datum *value, HtableBadValue *bad)
 {
+	static TimestampTz warned_in = 0;
+	const char *finer = htable_codec_finer_unit(type->unix_time);
+
 	if (text.len > 2 && memcmp(text.data + text.len - 2, ".0", 2) == 0)
 		text.len -= 2;
-	return type->unix_time->decode(type->unix_time, (const char *) text.data, text.len, value, bad) &&
-		htable_codec_check_domain(type->codec, *value, bad);
+	if (!type->unix_time->decode(type->unix_time, (const char *) text.data, text.len, value, bad))
+		return false;
+	if (finer != NULL && htable_value_suggests_finer_unit(type->unix_time, *value) &&
+		warned_in != GetCurrentStatementStartTimestamp())
+	{
+		warned_in = GetCurrentStatementStartTimestamp();
+		ereport(WARNING,
+				(errmsg("value \"%s\" is read as a time after the year 9999", htable_excerpt_for_message(text)),
+				 errhint("If it counts %s, give the column the format 'epoch_%s'.", finer, finer)));
+	}
+	return htable_codec_check_domain(type->codec, *value, bad);
 }
 
 static bool

@@ -65,10 +65,12 @@ for my $shape ('versions', 'row')
 	declare("bigint $stamp", NOON_S . '000000', "timestamptz $stamp", ", shape '$shape'");
 	is(warnings_of('SELECT n FROM t WHERE v >= now()'), 1, "a time range in shape $shape warns");
 }
-for my $ms (NOON_S * 1000, 253_402_300_799_999, '9223372036854775806')
+for my $ms (NOON_S * 1000, 253_402_318_799_000, '9223372036854775806')
 {
 	declare("bigint $stamp", $ms, "timestamptz $stamp");
 	is(warnings_of('TABLE t'), 0, "the timestamp $ms gives no warning");
+	declare("bigint $binary", $ms, "timestamptz $binary");
+	is(warnings_of('TABLE t'), 0, '... nor does that value');
 }
 
 # ---- nanoseconds ----
@@ -99,6 +101,13 @@ for my $path (qw(a.csv a.jsonl))
 		. q{ ns timestamptz OPTIONS (format 'epoch_nanoseconds')}, "path '$path'");
 	is($lake->outcome, "$rounded|$rounded\n" . NOON . '|~', "$path has both units");
 }
+my $schema = '{"type": "record", "name": "R", "fields": [{"name": "us", "type": "long"}]}';
+$lake->put('a.avro', "Obj\x01\x02\x16avro.schema" . pack('C2', 2 * length($schema) % 128 + 128, length($schema) >> 6)
+	. "$schema\0" . 'S' x 16 . "\x02\x04\xD0\x0F" . 'S' x 16);
+$lake->declare(q{us timestamptz OPTIONS (format 'epoch_microseconds')}, "path 'a.avro'");
+is($lake->outcome, '1970-01-01 00:00:00.001+00', 'a plain long of Avro has the unit of the format');
+$lake->declare(q{us timestamptz OPTIONS (format 'epoch_milliseconds')}, "path 'a.csv'");
+is(warnings_of('TABLE arrived'), 1, 'a file with a finer unit gives one warning');
 $lake->declare('us timestamptz', "path 'a.csv'");
 like($lake->outcome, qr/^22007 .*HINT: .*'epoch_microseconds'/, 'a number without a unit has a hint');
 $lake->declare(q{us int OPTIONS (format 'epoch_seconds')}, "path 'a.csv'");
