@@ -184,7 +184,7 @@ for my $mode (qw(through transaction))
 	is(state_of($db, "UPDATE two SET c = 2, at = 2000 WHERE k = $key")
 		. outcome($db, "SELECT c FROM two WHERE k = $key"),
 		2, "$mode: a NULL does not prevent a backdated UPDATE of another column");
-	like(messages_of($db, "UPDATE two SET b = 2, at = 2000 WHERE k = $key"), qr/HINT: .*delete_timestamp 'cell'/,
+	like(messages_of($db, "UPDATE two SET b = 2, at = 2500 WHERE k = $key"), qr/HINT: .*delete_timestamp 'cell'/,
 		'... and the error for its own column names the remedy');
 }
 

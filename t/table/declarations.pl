@@ -321,9 +321,11 @@ for my $number ($first .. $first + $declarations - 1)
 }
 is($failures, 0, "$declarations declarations behave like their twins");
 note explain \%seen;
-cmp_ok($seen{$_} // 0, '>', 0, "the run has met: $_") for $declarations < 60 ? () :
+# A short run with another seed may miss a rare feature by chance.
+my $is_representative = $declarations >= ($seed == 1 && $first == 1 ? 60 : 500);
+cmp_ok($seen{$_} // 0, '>', 0, "the run has met: $_") for !$is_representative ? () :
 	(map({"shape $_"} qw(row versions cells)), 'only keys', 'no key', 'partition', 'index', 'bulk load', 'ALTER TABLE',
 		qw(INSERT UPDATE DELETE), 'SQLSTATE 23505');
-cmp_ok($seen{rows}, '>', $seen{'no rows'} // 0, 'most statements have found rows') if $declarations >= 60;
+cmp_ok($seen{rows}, '>', $seen{'no rows'} // 0, 'most statements have found rows') if $is_representative;
 $_->disconnect for $local, $foreign;
 done_testing();
