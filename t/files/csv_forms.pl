@@ -211,9 +211,11 @@ for (
 like(imported(@$_[ 0, 1 ], 'SELECT count(*) FROM arrived'), qr/^3 /, 'every record follows ' . $_->[0] =~ s/\n.*//sr)
 	for [qq("","score"\n"ann",NA\n"bob",7\n"cy",9\n)], [qq("";"name"\n"a";"x"\n"b";"y"\n"c";"z"\n)],
 	[",,,label,n\neu,web,a,new,NaN\neu,shop,b,old,3\nus,web,c,new,4\n"], [",,label\neu,a,new\neu,b,old\nus,c,new\n"];
-like(imported($_), qr/^1\|a\|2 2\|b\|3 WARNING.*skip_lines '0'/, 'a title in the last field is skipped with a warning')
+like(imported($_), qr/^1\|a\|2 2\|b\|3 WARNING.*skip_lines '0'/,
+	'a title in the last field is skipped with a warning')
 	for map {",,Total\n$_\n1,a,2\n2,b,3\n"} 'id,name,n', 'id,name,NA';
-like(imported(",,Printed by HR\nname,dept,city\nann,it,rome\n"), qr/^ann\|it\|rome WARNING/, '... also above only text');
+like(imported(",,Printed by HR\nname,dept,city\nann,it,rome\n"),
+	qr/^ann\|it\|rome WARNING/, '... also above only text');
 for my $labeled (map {"$_,low,high\n2025-03-01,1,2\n2025-03-02,3,4\n"} '', "\n", "Report\n\n", "# a\n# b\n")
 {
 	for my $file ($labeled, $labeled =~ tr/,/;/r, $labeled =~ tr/,/\t/r)
