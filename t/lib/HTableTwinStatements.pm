@@ -96,7 +96,7 @@ sub _query_in_order
 	my @queries = (
 		"SELECT ARRAY(SELECT ROW($list)::text $from ORDER BY " . _order($d, pick(0, 0, $parts), @columns)
 			. pick('', ' LIMIT 3', ' LIMIT 2 OFFSET 1') . ')',
-		"SELECT ARRAY(SELECT $any $from ORDER BY 1 " . pick('', 'DESC') . ' LIMIT 2)::text',
+		"SELECT ARRAY(SELECT ROW($any)::text $from ORDER BY $any " . pick('', 'DESC') . ' LIMIT 2)',
 		"SELECT DISTINCT $list $from");
 	return @queries unless $parts;
 	my $group = names(@key[ 0 .. $parts - 1 ]);

@@ -123,7 +123,8 @@ sub reduce
 	my ($d) = @_;
 	my @cells = cells($d);
 	my @virtual = grep { $_->{is_virtual} } @{ $d->{columns} };
-	my $families = join ',', uniq map { $_->{options}{column} =~ /^(\w+):/ } @cells;
+	my $families = join ',', uniq $d->{options}{extra_families} // (),
+		map { $_->{options}{column} =~ /^(\w+):/ } @cells;
 	if ($d->{shape} eq 'row' && @cells && chance(0.6))
 	{
 		my @names = forget_columns($d, @cells);
