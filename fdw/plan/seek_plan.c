@@ -53,9 +53,13 @@ estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts, b
 	}
 	if (vars == NIL)
 		return 1;
-	for (int i = 0; i < (are_dependent ? list_length(vars) : 1); i++)
-		groups = Max(groups, estimate_num_groups(root, are_dependent ? list_make1(list_nth(vars, i)) : vars,
-												 rel->tuples, NULL, NULL));
+	if (are_dependent)
+	{
+		for (int i = 0; i < list_length(vars); i++)
+			groups = Max(groups, estimate_num_groups(root, list_make1(list_nth(vars, i)), rel->tuples, NULL, NULL));
+	}
+	else
+		groups = estimate_num_groups(root, vars, rel->tuples, NULL, NULL);
 	/* PostgreSQL lets many groups grow with the table.  If they have not, a seek gains much; if so, it has a budget. */
 	groups = Min(groups, Max(info->analyzed_rows, 1));
 	/* Key ranges select whole groups, so their share of the rows is their share of the groups. */

@@ -146,6 +146,17 @@ htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row
 		htable_lock_row_provisionally(owner, make_row_lock_id(modify, row_key), lock_modes, no_wait);
 }
 
+static bool
+row_keys_are_sorted(const rc_bytes *row_keys, int n)
+{
+	for (int i = 1; i < n; i++)
+	{
+		if (htable_bytes_compare(row_keys[i - 1], row_keys[i]) > 0)
+			return false;
+	}
+	return true;
+}
+
 /*
  * A batch locks its rows in key order, so that two statements do not deadlock.  But while it waits, it must not hold a
  * row that a local table would lock only later.  So unless the two orders agree, it first waits until all are free.
@@ -153,13 +164,10 @@ htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row
 void
 htable_route_reserve_batch(const HtableModify *modify, const rc_bytes *row_keys, int n, int lock_modes)
 {
-	bool		is_sorted = true;
-
-	if (modify->mode != HTABLE_WRITE_TRANSACTION || htable_rowlock_limit_is_reached())
+	if (modify->mode != HTABLE_WRITE_TRANSACTION || htable_rowlock_limit_is_reached() ||
+		row_keys_are_sorted(row_keys, n))
 		return;
-	for (int i = 1; i < n && is_sorted; i++)
-		is_sorted = htable_bytes_compare(row_keys[i - 1], row_keys[i]) <= 0;
-	for (int waits = 0; !is_sorted; waits++)
+	for (int waits = 0;; waits++)
 	{
 		int			i = 0;
 
