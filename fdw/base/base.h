@@ -18,6 +18,7 @@
 #include "lib/stringinfo.h"
 #include "nodes/pathnodes.h"
 #include "nodes/pg_list.h"
+#include "storage/lock.h"
 #include "utils/guc.h"
 #include "utils/rel.h"
 #include "utils/timestamp.h"
@@ -120,6 +121,36 @@ htable_get_big_endian(const uint8_t *in, int width)
 	for (int i = 0; i < width; i++)
 		number = number << BITS_PER_BYTE | in[i];
 	return number;
+}
+
+/* ---- advisory locks ---- */
+
+/*
+ * The classes of the extension's advisory locks (objsubid in pg_locks).  PostgreSQL's SQL functions use 1 and 2.
+ * Sessions of older releases take the same locks, so no number may change.  docs/dev/architecture.md has their order.
+ */
+typedef enum HtableLockClass
+{
+	HTABLE_LOCK_CLASS_PRE_V1_3 = 3, /* Locked groups of rows before release 1.3. */
+	HTABLE_LOCK_CLASS_WAIT_QUEUE = 4,	/* Queues the waiters for one row. */
+	HTABLE_LOCK_CLASS_ROW_GROUP = 5,	/* Stands for a group of row locks; see HtableGate. */
+	HTABLE_LOCK_CLASS_SEGMENT = 6,	/* Serializes the creation of a shared memory segment. */
+	HTABLE_LOCK_CLASS_MIRROR = 7,	/* See HtableMirrorLock. */
+	HTABLE_LOCK_CLASS_MOVE = 8, /* A move's target or source.  Each kind of name has its own hash seed. */
+	HTABLE_LOCK_CLASS_TABLE = 9,	/* A whole HBase table; see table_lock.c. */
+	HTABLE_LOCK_CLASS_JOURNAL = 16, /* An entry of the commit journal, or the recovery of its slots. */
+	HTABLE_LOCK_CLASS_FINISHER = 17,	/* Lets only one session at a time start a worker for a commit. */
+	HTABLE_LOCK_CLASS_REDO = 18 /* An entry of htable_redo, or a task on that table. */
+} HtableLockClass;
+
+/* Returns the tag of an advisory lock.  With InvalidOid as `database`, the lock applies to all databases. */
+static inline LOCKTAG
+htable_lock_tag(HtableLockClass class, Oid database, uint64 key)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_ADVISORY(tag, database, (uint32) (key >> 32), (uint32) key, class);
+	return tag;
 }
 
 /* ---- memory.c ---- */

@@ -24,12 +24,8 @@
 #include "pgstat.h"
 #include "storage/dsm.h"
 #include "storage/fd.h"
-#include "storage/lock.h"
 #include "storage/shmem.h"
 #include "utils/resowner.h"
-
-/* Advisory lock class that serializes the creation of segments.  Row locks use others (fdw/pending/locktable.c). */
-#define SEGMENT_ADVISORY_LOCK_CLASS	6
 
 /* Identifies a segment.  It is both the content of the handle file and the header of the segment. */
 typedef struct SegmentHeader
@@ -263,12 +259,11 @@ compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 
 	if (segment == NULL)
 	{
-		LOCKTAG		tag;
+		LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_SEGMENT, InvalidOid,
+										  hash_bytes((const unsigned char *) name, (int) strlen(name)));
 		LOCKTAG		among_workers;
 
 		/* The lock ensures that only one of several concurrent sessions creates the segment. */
-		SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, hash_bytes((const unsigned char *) name, (int) strlen(name)),
-							 SEGMENT_ADVISORY_LOCK_CLASS);
 		(void) LockAcquire(&tag, ExclusiveLock, false, false);
 		/* Parallel workers share their query's advisory locks, but a relation extension lock excludes them, too. */
 		SET_LOCKTAG_RELATION_EXTEND(among_workers, InvalidOid, InvalidOid);

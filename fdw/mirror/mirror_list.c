@@ -32,9 +32,6 @@
 
 #define MIRROR_LIST_TABLE_NAME	"htable_mirror_list"
 
-/* Advisory lock class of mirrors, distinct from those of rows (fdw/pending/locktable.c) and of shared memory. */
-#define MIRROR_ADVISORY_LOCK_CLASS	7
-
 enum
 {
 	LIST_LOCAL, LIST_FOREIGN, LIST_CREATOR, LIST_FORCED, LIST_PEER, LIST_TABLE_NAME, LIST_FOLLOWED, LIST_APPLIED,
@@ -51,7 +48,7 @@ htable_mirror_lock(HtableMirrorLock kind, uint32 id, bool wait)
 {
 	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, kind, id, MIRROR_ADVISORY_LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, kind, id, HTABLE_LOCK_CLASS_MIRROR);
 	if (LockAcquire(&tag, ExclusiveLock, false, !wait) == LOCKACQUIRE_NOT_AVAIL)
 		return false;
 	AcceptInvalidationMessages();
@@ -73,7 +70,7 @@ htable_mirror_is_locked(const HtableMirror *mirror)
 	LOCKTAG		tag;
 	LockAcquireResult result;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, HTABLE_LOCK_MIRROR, mirror->local, MIRROR_ADVISORY_LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, HTABLE_LOCK_MIRROR, mirror->local, HTABLE_LOCK_CLASS_MIRROR);
 	result = LockAcquire(&tag, ExclusiveLock, false, true);
 	if (result != LOCKACQUIRE_NOT_AVAIL)
 		LockRelease(&tag, ExclusiveLock, false);

@@ -26,12 +26,6 @@
 #define MOVE_STATE_LOADING	"loading"
 #define MOVE_STATE_COMPLETE	"complete"
 
-/*
- * Class of the advisory lock on an HBase table name.  SQL uses the classes 1 and 2, and other files of the extension 4
- * to 7.
- */
-#define TABLE_NAME_ADVISORY_LOCK_CLASS	8
-
 /* One call of htable_move in the current transaction. */
 typedef struct MoveAttempt
 {
@@ -107,10 +101,9 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 	uint64		hash = hash_bytes_extended((const unsigned char *) hbase_name, (int) strlen(hbase_name), 0);
 	const char *mark;
 	const char *reason;
-	LOCKTAG		tag;
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_MOVE, MyDatabaseId, hash);
 	List	   *users;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, TABLE_NAME_ADVISORY_LOCK_CLASS);
 	LockAcquire(&tag, ExclusiveLock, false, false);
 	mark = htable_family_attribute(connection, hbase_name, HTABLE_MOVE_ATTRIBUTE, true);
 	if (mark == NULL)

@@ -17,7 +17,6 @@
 #include "locktable.h"
 
 #include "fdw/base/library_version.h"
-#include "storage/lock.h"
 #include "utils/dsa.h"
 #include "utils/resowner.h"
 
@@ -36,11 +35,6 @@
 
 /* Segments that only releases with other row locks create: 1.0 and 1.1 (from PostgreSQL 17 on), and 1.2. */
 static const char *const retired_names[] = {"htable_fdw", "htable_fdw_clusters"};
-
-/* Classes of advisory locks.  The SQL functions use 1 and 2. */
-#define PRE_V1_3_ADVISORY_LOCK_CLASS	3	/* Class that locked groups of rows before release 1.3. */
-#define WAIT_QUEUE_ADVISORY_LOCK_CLASS	4	/* Queues the waiters for one row. */
-#define ROW_GROUP_ADVISORY_LOCK_CLASS	5	/* One lock that stands for a group of row locks; see HtableGate. */
 
 typedef struct LockTableSharedState
 {
@@ -169,8 +163,8 @@ other_release_holds_row_locks(void)
 		uint64		number = (uint64) tag->locktag_field2 << 32 | tag->locktag_field3;
 
 		if (tag->locktag_type == LOCKTAG_ADVISORY && tag->locktag_field1 == InvalidOid &&
-			(tag->locktag_field4 == PRE_V1_3_ADVISORY_LOCK_CLASS ||
-			 (tag->locktag_field4 == ROW_GROUP_ADVISORY_LOCK_CLASS && number > last_gate)))
+			(tag->locktag_field4 == HTABLE_LOCK_CLASS_PRE_V1_3 ||
+			 (tag->locktag_field4 == HTABLE_LOCK_CLASS_ROW_GROUP && number > last_gate)))
 			return true;
 	}
 	return false;
@@ -227,17 +221,7 @@ htable_locktable_attach(void)
 	attach_shared_row_hash(table.shared);
 }
 
-/* ---- heavyweight locks ---- */
-
-/* Returns an advisory lock tag.  It names no database, since several databases may map the same HBase table. */
-static LOCKTAG
-make_advisory_lock_tag(uint64 number, int class)
-{
-	LOCKTAG		tag;
-
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (number >> 32), (uint32) number, class);
-	return tag;
-}
+/* ---- heavyweight locks, which name no database, since several databases may map the same HBase table ---- */
 
 /*
  * Acquires a new heavyweight lock to stand for a group of row locks.  It belongs to the subtransaction, not to the
@@ -247,7 +231,7 @@ HtableGate
 htable_acquire_lock_for_row_group(void)
 {
 	HtableGate	gate = pg_atomic_add_fetch_u64(&table.shared->last_number, 1);
-	LOCKTAG		tag = make_advisory_lock_tag(gate, ROW_GROUP_ADVISORY_LOCK_CLASS);
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_ROW_GROUP, InvalidOid, gate);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -259,7 +243,7 @@ htable_acquire_lock_for_row_group(void)
 void
 htable_release_lock_for_row_group(HtableGate gate)
 {
-	LOCKTAG		tag = make_advisory_lock_tag(gate, ROW_GROUP_ADVISORY_LOCK_CLASS);
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_ROW_GROUP, InvalidOid, gate);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -274,7 +258,7 @@ htable_release_lock_for_row_group(HtableGate gate)
 static bool
 wait_for_lock_group_release(HtableGate gate, bool no_wait)
 {
-	LOCKTAG		tag = make_advisory_lock_tag(gate, ROW_GROUP_ADVISORY_LOCK_CLASS);
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_ROW_GROUP, InvalidOid, gate);
 
 	if (LockAcquire(&tag, ShareLock, false, no_wait) == LOCKACQUIRE_NOT_AVAIL)
 		return false;
@@ -432,7 +416,7 @@ grant_lock_unless_conflicting(const HtableLockRequest *request, RowLockSummary *
 HtableLockResult
 htable_locktable_acquire(const HtableLockRequest *request)
 {
-	LOCKTAG		queue = make_advisory_lock_tag(request->row, WAIT_QUEUE_ADVISORY_LOCK_CLASS);
+	LOCKTAG		queue = htable_lock_tag(HTABLE_LOCK_CLASS_WAIT_QUEUE, InvalidOid, request->row);
 	LOCKMODE	mode = wait_queue_lock_mode(request->modes);
 	bool		queued = false;
 	HtableLockResult result;

@@ -10,8 +10,7 @@
 #include "common/hashfn.h"
 #include "miscadmin.h"
 
-/* Advisory lock class, shared with move_target.c, which hashes names with the seed 0. */
-#define MOVE_ADVISORY_LOCK_CLASS	8
+/* Seeds for the keys of the locks.  move_target.c hashes its names with the seed 0. */
 #define TABLE_NAME_HASH_SEED	1
 #define SNAPSHOT_NAME_HASH_SEED	2
 
@@ -23,10 +22,8 @@ move_source_lock_tag(const char *name, bool is_snapshot)
 {
 	uint64		hash = hash_bytes_extended((const unsigned char *) name, (int) strlen(name),
 										   is_snapshot ? SNAPSHOT_NAME_HASH_SEED : TABLE_NAME_HASH_SEED);
-	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, MOVE_ADVISORY_LOCK_CLASS);
-	return tag;
+	return htable_lock_tag(HTABLE_LOCK_CLASS_MOVE, MyDatabaseId, hash);
 }
 
 static void

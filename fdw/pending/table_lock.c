@@ -16,9 +16,6 @@
 #include "access/xlog.h"
 #include "common/hashfn.h"
 
-/* Advisory lock class of the table locks. */
-#define TABLE_ADVISORY_LOCK_CLASS	9
-
 /*
  * Number of shared counters for htable_writer_start_counter.  If two tables share one, a single-row COMMIT may do a
  * needless lookup.
@@ -29,10 +26,8 @@ static LOCKTAG
 table_lock_tag(const char *table_name)
 {
 	uint64		hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), 0);
-	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (hash >> 32), (uint32) hash, TABLE_ADVISORY_LOCK_CLASS);
-	return tag;
+	return htable_lock_tag(HTABLE_LOCK_CLASS_TABLE, InvalidOid, hash);
 }
 
 /* ---- counters of the locks that conflict with Share ---- */
