@@ -6,7 +6,6 @@
  * planner_hook is then not called for that statement, but all later hooks are.
  */
 #include "fdw/commit/commit.h"
-#include "fdw/commit/redo.h"
 #include "fdw/files/files.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
@@ -196,8 +195,6 @@ void
 htable_hooks_install(void)
 {
 	htable_before_unplanned_read = htable_journal_before_read;
-	htable_before_rows_are_read = htable_redo_before_read;
-	htable_before_rows_are_written = htable_redo_before_write;
 	htable_key_distances_hook = htable_sizes_key_distances;
 	next.planner = planner_hook != NULL ? planner_hook : standard_planner;
 	planner_hook = on_planner;

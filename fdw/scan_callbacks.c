@@ -6,10 +6,10 @@
 #include "scan_callbacks.h"
 
 #include "fdw/base/library_version.h"
-#include "fdw/commit/commit.h"
 #include "fdw/compute/compute.h"
 #include "fdw/files/files.h"
 #include "fdw/import/import.h"
+#include "fdw/journal/journal.h"
 #include "fdw/source/row_marks.h"
 
 static bool

@@ -3,11 +3,11 @@
  *		The extension's only transaction callbacks: what COMMIT, PREPARE and ROLLBACK do, in order.
  *
  * An error after the commit record is a PANIC, so all that can fail belongs in before_commit.  That includes the writes
- * to HBase, unless all tables are exclusive (commit/redo.h).  Functions that release_at_transaction_end calls, or that
+ * to HBase, unless all tables are exclusive (redo/redo.h).  Functions that release_at_transaction_end calls, or that
  * run at the end of a subtransaction, must not raise an error or read a catalog, and only the first may wait.
  */
 #include "fdw/bulk/bulk.h"
-#include "fdw/commit/redo.h"
+#include "fdw/commit/commit.h"
 #include "fdw/move/table_move.h"
 #include "hooks.h"
 

@@ -9,8 +9,8 @@
  * then.  What the session knows of the table is forgotten in any case.
  */
 #include "ddl.h"
+#include "fdw/journal/journal.h"
 #include "fdw/phoenix/phoenix.h"
-#include "fdw/commit/journal.h"
 
 #include "access/relation.h"
 #include "catalog/pg_type.h"

@@ -8,7 +8,7 @@
 #include <math.h>
 #include <wctype.h>
 
-#include "fdw/commit/commit.h"
+#include "fdw/journal/journal.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -113,7 +113,7 @@ htable_snapshot(PG_FUNCTION_ARGS)
 	check_new_snapshot_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "take a snapshot of");
 	htable_journal_before_read(mapping);
-	htable_before_rows_are_written(mapping->table_name, (rc_bytes) {0});
+	htable_redo_before_write(mapping->table_name, (rc_bytes) {0});
 	take_or_delete_snapshot(GetForeignServer(mapping->serverid)->servername, mapping->table_name,
 							text_to_cstring(PG_GETARG_TEXT_PP(1)),
 							PG_ARGISNULL(2) ? 0 : interval_to_seconds(PG_GETARG_DATUM(2)));

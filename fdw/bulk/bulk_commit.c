@@ -561,7 +561,7 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 		return;
 	htable_session_has_written();
 	htable_table_lock(table_name, true);
-	htable_before_rows_are_written(table_name, (rc_bytes) {0});
+	htable_redo_before_write(table_name, (rc_bytes) {0});
 	if (htable_temp_length(load->rows) > 0)
 		stage_and_load_hfiles_now(load, false);
 	htable_discard_bulk_load(load);

@@ -7,8 +7,7 @@
  * atomically; in an exclusive table the locks suffice (exclusive.c).  fdw/transaction.c calls the three steps:
  * lock, check and write.  If all tables are exclusive, the second step stores the mutations, and redo.h takes over.
  */
-#include "commit_parts.h"
-#include "redo.h"
+#include "commit.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"

@@ -7,7 +7,7 @@
  * transaction timeouts are disabled for the same reason.  A procedure continues after its COMMIT with the time that
  * its statement had left before.
  */
-#include "commit_parts.h"
+#include "commit.h"
 
 #include "executor/spi.h"
 #include "miscadmin.h"

@@ -3,7 +3,7 @@
  *		htable_last_commit(): the outcome of each row that the session's last COMMIT wrote to HBase, for diagnosing a
  *		40003 error.
  */
-#include "commit_parts.h"
+#include "commit.h"
 
 #include "funcapi.h"
 #include "miscadmin.h"

@@ -5,7 +5,7 @@
  * Mutations and guards need only the names and timestamps of cells.  If a row changes meanwhile, HBase
  * rejects it by its condition, and the engine looks it up again.
  */
-#include "commit_parts.h"
+#include "commit.h"
 
 /* A row's state in the file.  Its cells follow, each with its family and qualifier. */
 typedef struct SpilledRowState

@@ -8,7 +8,7 @@
  *
  * htable_why_table_is_not_exclusive has the cases that a statement can decide without the cluster.
  */
-#include "commit_parts.h"
+#include "commit.h"
 
 /* Time limit for the master to describe the table's families. */
 #define DESCRIBE_FAMILIES_TIMEOUT_MS	1000

@@ -6,7 +6,7 @@
  * transaction's WAL records do.  The target tables of statements are recorded as well: that spares most
  * transactions the reading of WAL, and other foreign-data wrappers write no WAL.
  */
-#include "journal.h"
+#include "commit.h"
 
 #include "access/heapam_xlog.h"
 #include "access/xact.h"

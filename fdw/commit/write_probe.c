@@ -8,7 +8,7 @@
  * column family, since a quota or a permission may concern only some of them.  So does a COMMIT that sends after the
  * commit record, unless another has just done so.
  */
-#include "commit_parts.h"
+#include "commit.h"
 
 /* Size of a value that no setting of hbase.server.keyvalue.maxsize is expected to refuse. */
 #define SMALL_VALUE_BYTES	1024

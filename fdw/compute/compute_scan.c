@@ -9,6 +9,7 @@
  * It also does so if a region server does not finish its part in time.
  */
 #include "compute.h"
+#include "fdw/redo/redo.h"
 #include "fdw/statistics/statistics.h"
 
 #include "executor/executor.h"
@@ -106,7 +107,7 @@ request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *co
 	if (filter != NULL)
 		read.filter = *filter;
 	memset(result, 0, sizeof(*result));
-	htable_before_rows_are_read(&read);
+	htable_redo_before_read(&read);
 	status = rc_aggregate_open(htable_session_client(connection), &read, kind, add_partial_result, result,
 							   &compute->running, &err);
 	htable_session_set_deadline(connection);

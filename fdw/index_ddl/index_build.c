@@ -7,7 +7,7 @@
  * waits for the writers that may not know it, and scans the table again.
  */
 #include "index_ddl.h"
-#include "fdw/commit/sender.h"
+#include "fdw/redo/redo.h"
 #include "fdw/source/unplanned.h"
 
 #include "access/xact.h"
@@ -284,7 +284,7 @@ scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
 		index->id = MemoryContextStrdup(caller, htable_index_id(table, index, random));
 	build.set = htable_index_set_open(connection, table, list_make1(index));
 	build.pending = htable_pending_find(table->serverid, table->table_name);
-	htable_before_rows_are_written(table->table_name, (rc_bytes) {0});
+	htable_redo_before_write(table->table_name, (rc_bytes) {0});
 	sort_entries(&build);
 	if (creates)
 		create_hbase_table(&build);

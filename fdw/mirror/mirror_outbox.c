@@ -20,7 +20,7 @@
 #include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 #include "common/hashfn.h"
-#include "fdw/commit/sender.h"
+#include "fdw/apply/sender.h"
 #include "utils/snapmgr.h"
 
 #define OUTBOX_TABLE	"htable_mirror_outbox"

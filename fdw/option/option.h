@@ -169,7 +169,7 @@ typedef enum HtablePastReads
 	HTABLE_PAST_READS_ALLOW
 } HtablePastReads;
 
-/* The timestamp that delete markers get (commit/delete_time.c). */
+/* The timestamp that delete markers get (apply/delete_time.c). */
 typedef enum HtableDeleteTimestamp
 {
 	HTABLE_DELETE_TIMESTAMP_AUTO,

@@ -4,6 +4,7 @@
  *		for scans, a fetch is the bottom of the pipeline.
  */
 #include "source.h"
+#include "fdw/redo/redo.h"
 
 #include "miscadmin.h"
 
@@ -47,8 +48,6 @@ htable_fetch_close(HtableFetch *fetch, bool cancelled)
 	fetch->peeked = false;
 }
 
-void		(*htable_before_rows_are_read) (const rc_read *read);
-
 void
 htable_fetch_open(HtableFetch *fetch, const rc_read *read)
 {
@@ -56,7 +55,7 @@ htable_fetch_open(HtableFetch *fetch, const rc_read *read)
 
 	fetch->otherwise = NULL;
 	if (htable_session_options(fetch->connection)->storage == NULL)
-		htable_before_rows_are_read(read);
+		htable_redo_before_read(read);
 	if (rc_scanner_open(htable_session_client(fetch->connection), read, &fetch->scanner, &err) != RC_OK)
 		htable_raise(fetch->connection, fetch->table_name, &err);
 }

@@ -475,9 +475,6 @@ typedef struct HtableFetch
 	rc_error	peeked_error;
 } HtableFetch;
 
-/* Must precede each read of a table's rows from region servers.  It points to htable_redo_before_read. */
-extern void (*htable_before_rows_are_read) (const rc_read *read);
-
 /* Opens the scanner.  It does no I/O, unless an unsent COMMIT has rows in the read's ranges. */
 extern void htable_fetch_open(HtableFetch *fetch, const rc_read *read);
 

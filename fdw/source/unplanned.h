@@ -35,7 +35,7 @@ extern List *htable_stored_attnos(const HtableMapping *mapping);
 extern void htable_init_read_from_decoder(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
 
 /*
- * Runs the checks before a read that need a connection, except for those in `waived` (HTABLE_WAIVE_* flags). Planned
+ * Runs the checks before a read that need a connection, except for those in `waived` (HTABLE_SKIP_* flags). Planned
  * scans call this, too.
  */
 extern void htable_check_table_is_readable(HtableConnection *connection, const HtableMapping *mapping,
@@ -51,7 +51,7 @@ extern void htable_unplanned_close(HtableUnplanned *table);
 /* Opens the scanner of table->fetch, with the table's options for long scans. */
 extern void htable_unplanned_open_scanner(HtableUnplanned *table);
 
-/* Hook that finishes the interrupted COMMITs of a table before it is read.  fdw/commit, a higher layer, provides it. */
+/* Finishes the interrupted COMMITs of a table before it is read.  It points to htable_journal_before_read. */
 extern void (*htable_before_unplanned_read) (const HtableMapping *mapping);
 
 #endif							/* HTABLE_UNPLANNED_H */

@@ -3,7 +3,7 @@
  *		Routes changes by write mode: a statement applies them at once, or COMMIT applies or bulk loads them.
  *
  * Statements make the same changes in every write mode, and pass them here.  Mode "transaction"
- * locks their rows and buffers them.  Mode "through" takes no row locks, and passes them to commit/apply.h.
+ * locks their rows and buffers them.  Mode "through" takes no row locks, and passes them to apply/apply.h.
  */
 #include "change_common.h"
 

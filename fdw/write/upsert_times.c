@@ -6,7 +6,7 @@
  *
  *	- It has no timestamp, is sent at once, and closely follows a write of its row with PostgreSQL's time, which may be
  *	  ahead of the region server's.  The upsert gets a timestamp above those of its row.
- *	- It has a timestamp, and its family's markers have the time of their deletion (commit/delete_time.c).  It is
+ *	- It has a timestamp, and its family's markers have the time of their deletion (apply/delete_time.c).  It is
  *	  refused if it lies between a deleted cell and its marker.
  */
 #include "insert_common.h"

@@ -60,7 +60,7 @@ sub add_caller
 	return;
 }
 
-run('cp', '-rs', "$root/fdw", "$root/regionclient", "$root/tools", $copy);
+run('cp', '-rs', "$root/fdw", "$root/regionclient", "$root/tools", "$root/docs", $copy);
 run('cp', '-rs', "$build/fdw", "$build/regionclient", $objects);
 
 is(complaints($build), 'none', 'the sources and objects keep to the layers, and have only the known cycles');
@@ -79,9 +79,15 @@ like(complaints_of('fdw/source/spool.c', 'ops = &htable_overlay_stage;'),
 	qr{only pipeline\.c names stages}, 'only the builder of the pipeline names stages');
 like(complaints_of('fdw/plan/cost.c', 'if (mapping->options->snapshot != NULL)'),
 	qr{ask the capabilities of the source}, 'the planner may not test for a snapshot');
+like(complaints_of('fdw/source/source.h', $_), qr{does not list the pointer htable_later_hook$}m,
+	"a pointer that could call a later layer must be listed: $_")
+	for 'extern void (*htable_later_hook) (int n);', 'extern const HtableCallbacks *htable_later_hook;',
+	'extern HtableCallback htable_later_hook;';
+like(complaints_of('docs/dev/architecture.md', "### Calls to later layers\n| `htable_gone` | A reason. |"),
+	qr{there is no pointer htable_gone$}m, '... and a listed one must exist');
 
 add_caller('ping', 'htable_apply_flush');
-like(complaints(), qr{^ping\.c uses htable_apply_flush of fdw/commit, which stands behind fdw/base$}m,
+like(complaints(), qr{^ping\.c uses htable_apply_flush of fdw/apply, which stands behind fdw/base$}m,
 	'a call of a later layer is found although no include shows it');
 is(complaints_of('tools/known-cycles', "ping.c uses htable_apply_flush\n\tA reason.\n"), 'none',
 	'... unless it is listed');

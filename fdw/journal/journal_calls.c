@@ -5,7 +5,7 @@
  * An entry belongs to the role that committed.  That role may have written through a view or another role's
  * function, so it sees only what it could select, and finishes only rows of tables that it may write.
  */
-#include "redo.h"
+#include "journal.h"
 
 #include "access/table.h"
 #include "access/xlog.h"

@@ -17,8 +17,6 @@
 #define SLOT_IS_FREE	0
 #define SLOT_IS_CLAIMED	1
 
-#define REDO_ADVISORY_LOCK_CLASS	18
-
 static HtableRedoShared *shared = NULL;
 
 /* ---- key ranges ---- */
@@ -165,11 +163,7 @@ htable_redo_free_slot(int64 id)
 static LOCKTAG
 lock_tag(int64 id)
 {
-	LOCKTAG		tag;
-
-	SET_LOCKTAG_ADVISORY(tag, id == HTABLE_REDO_CLEANUP_LOCK ? MyDatabaseId : InvalidOid, (uint32) (id >> 32),
-						 (uint32) id, REDO_ADVISORY_LOCK_CLASS);
-	return tag;
+	return htable_lock_tag(HTABLE_LOCK_CLASS_REDO, id == HTABLE_REDO_CLEANUP_LOCK ? MyDatabaseId : InvalidOid, id);
 }
 
 bool

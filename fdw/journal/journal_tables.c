@@ -5,7 +5,7 @@
  * Once a row has been written again, HBase no longer shows whether an interrupted COMMIT had written it.  And once
  * a table has been emptied, its rows look as if that COMMIT's missing rows could still be written.
  */
-#include "commit_parts.h"
+#include "journal.h"
 
 #include <sys/stat.h>
 
@@ -295,7 +295,7 @@ htable_table_change(HtableConnection *connection, const char *table_name, const 
 	if (change->removes_rows)
 	{
 		htable_journal_before_write(htable_session_server(connection), GetUserId(), table_name);
-		htable_before_rows_are_written(table_name, (rc_bytes) {0});
+		htable_redo_before_write(table_name, (rc_bytes) {0});
 		/* No crash may lose the record that an entry of htable_redo has been sent. */
 		htable_wal_flush_locally();
 	}

@@ -7,7 +7,7 @@
  * loop that finds this out and tries again.  COMMIT passes it whole batches.  A statement streams its changes instead,
  * and only the rejected ones enter the loop.
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 #include "utils/memutils.h"
 
@@ -29,6 +29,20 @@ typedef struct RetainedChange
 } RetainedChange;
 
 /* ---- outcomes of the batch of htable_apply_start_sending_rows ---- */
+
+/*
+ * Records what HBase has answered.  A row that is rejected after a lost response may have been written the first time.
+ */
+static void
+htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
+{
+	Assert(outcome == RC_APPLIED || outcome == RC_REFUSED || outcome == RC_UNKNOWN);
+	Assert(row->outcome == HTABLE_ROW_SENT || row->outcome == HTABLE_ROW_SENT_AGAIN);
+	if (outcome == RC_REFUSED)
+		row->outcome = row->outcome == HTABLE_ROW_SENT_AGAIN ? HTABLE_ROW_REFUSED_AGAIN : HTABLE_ROW_REFUSED;
+	else
+		row->outcome = outcome == RC_APPLIED ? HTABLE_ROW_WRITTEN : HTABLE_ROW_UNKNOWN;
+}
 
 static HtableRowChange *
 change_for_action_number(void *apply, uint64 number)

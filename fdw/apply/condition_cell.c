@@ -7,7 +7,7 @@
  * witness.  No other condition has an exact form.  With the option weak_write_check the caller's lookup stands in
  * for it, and the tested cell is one whose update would be lost.
  */
-#include "commit.h"
+#include "apply.h"
 
 /* Returns how many of the change's existence conditions (net->exists) a cell in this family proves. */
 static size_t

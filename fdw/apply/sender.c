@@ -69,7 +69,6 @@ struct HtableSender
 };
 
 const HtableWriteObserver *htable_write_observer = NULL;
-void		(*htable_before_rows_are_written) (const char *table_name, rc_bytes key);
 
 static dlist_head senders = DLIST_STATIC_INIT(senders);
 
@@ -532,7 +531,7 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	Assert(number < MAX_NUMBER);
 	htable_refuse_if_read_only("a write to HBase");
 	if (sender->flushes_wal)
-		htable_before_rows_are_written(sender->table_name, action->row);
+		htable_redo_before_write(sender->table_name, action->row);
 	note_markers(sender, action);
 	record_clock_timestamp(sender, action);
 	if (sender->phoenix.definition != NULL)

@@ -12,7 +12,6 @@
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "miscadmin.h"
-#include "port/pg_crc32c.h"
 #include "storage/ipc.h"
 #include "storage/pmsignal.h"
 #include "utils/memutils.h"
@@ -34,21 +33,6 @@ static struct
 static HtableJournalSlot slot = {.fd = -1};
 
 /* ---- items ---- */
-
-uint32
-htable_journal_cluster_checksum(const HtableConnection *connection)
-{
-	const HtableServerOptions *options = htable_session_options(connection);
-	const char *cluster = options->quorum != NULL ? options->quorum : options->bootstrap;
-	pg_crc32c	sum;
-
-	INIT_CRC32C(sum);
-	COMP_CRC32C(sum, cluster, strlen(cluster));
-	if (options->znode_parent != NULL)
-		COMP_CRC32C(sum, options->znode_parent, strlen(options->znode_parent));
-	FIN_CRC32C(sum);
-	return sum;
-}
 
 rc_journal_item
 htable_journal_item_template(HtableConnection *connection, Oid serverid, const char *table_name,

@@ -8,6 +8,7 @@
 #include "redo.h"
 
 #include "miscadmin.h"
+#include "port/pg_crc32c.h"
 
 /* First and longest pause before actions whose response was lost are sent again. */
 #define MIN_PAUSE_MS	10
@@ -20,6 +21,21 @@ static void
 close_writer(void *sender)
 {
 	rc_writer_close(((HtableRedoSender *) sender)->writer, true);
+}
+
+uint32
+htable_journal_cluster_checksum(const HtableConnection *connection)
+{
+	const HtableServerOptions *options = htable_session_options(connection);
+	const char *cluster = options->quorum != NULL ? options->quorum : options->bootstrap;
+	pg_crc32c	sum;
+
+	INIT_CRC32C(sum);
+	COMP_CRC32C(sum, cluster, strlen(cluster));
+	if (options->znode_parent != NULL)
+		COMP_CRC32C(sum, options->znode_parent, strlen(options->znode_parent));
+	FIN_CRC32C(sum);
+	return sum;
 }
 
 HtableRedoSender *

@@ -1,21 +1,44 @@
 /*
  * redo.h
- *		COMMITs of exclusive tables, which store their mutations in the table htable_redo, commit, and then send them.
+ *		Stores the COMMITs of exclusive tables in the table htable_redo, and sends them from there.
  *
- * So PostgreSQL alone decides, and replicates its decision.  The mutations have their final timestamps and no
- * conditions, so anybody can send them again without a lookup or a row lock.  A COMMIT that is not completely sent has
- * its key ranges in shared memory, and a statement that touches them sends the rest first ("replay").
+ * Such a COMMIT stores its mutations, commits, and then sends them (fdw/commit/commit_redo.c).  So PostgreSQL alone
+ * decides, and replicates its decision.  The mutations have their final timestamps and no conditions, so anybody can
+ * send them again without a lookup or a row lock.  A COMMIT that is not completely sent has its key ranges in shared
+ * memory, and a statement that touches them sends the rest first ("replay").
  *
  * A COMMIT's entry has its transaction ID, and one or more table rows ("pieces").  A piece is a sequence of
  * rc_journal_items, whose field `change` has actions on one HBase table, and `replaced` the name of the HBase user.
- * A file calls only the files that are listed above it here.
+ *
+ * Read redo_table.c first, then redo_replay.c.
  */
 #ifndef HTABLE_REDO_H
 #define HTABLE_REDO_H
 
-#include "journal.h"
+#include "fdw/session/session.h"
+#include "regionclient/journal_format.h"
 
 #include "access/generic_xlog.h"
+
+/* ---- local_wal.c ---- */
+
+/* Makes the WAL of all sessions as durable as synchronous_commit asks.  Errors: those of interrupts. */
+extern void htable_wal_flush(void);
+
+/* Flushes the WAL of all sessions to the local disk, whatever synchronous_commit says. */
+extern void htable_wal_flush_locally(void);
+
+/* Flushes this session's commit record.  Returns false if the wait for a standby was canceled.  Raises no error. */
+extern bool htable_commit_record_is_durable(void);
+
+/* ---- finisher.c ---- */
+
+/* Runs a background worker for a commit of a database, and waits for it.  Returns false if none is free. */
+extern bool htable_run_finisher(const char *function, Oid database, int64 id);
+extern void htable_raise_finisher_failure(Oid database, int64 id, bool has_run) pg_attribute_noreturn();
+
+/* Connects such a worker, starts its transaction, and returns the commit's ID, or 0 for a search. */
+extern int64 htable_finisher_begin(Datum database);
 
 /* ---- redo_slots.c: the key ranges of unsent COMMITs ---- */
 
@@ -149,6 +172,9 @@ typedef struct HtableRedoSender
 #define HTABLE_REDO_MOVES			(UINT64CONST(1) << 32)
 #define HTABLE_REDO_OPERATION_SHIFT	33
 
+/* Returns the checksum by which items name the cluster of a connection. */
+extern uint32 htable_journal_cluster_checksum(const HtableConnection *connection);
+
 /* Makes a sender for an entry, which ends with the current memory context. */
 extern HtableRedoSender *htable_redo_sender(const HtableRedoHead *head);
 
@@ -158,7 +184,10 @@ extern bool htable_redo_send(HtableRedoSender *sender, HtableConnection *connect
 
 /* ---- redo_replay.c ---- */
 
-/* Makes HBase show all committed rows that a read may need, as far as the local snapshot requires. */
+/*
+ * Makes HBase show all committed rows that a read may need, as far as the local snapshot requires.  Must precede each
+ * read of a table's rows from region servers.
+ */
 extern void htable_redo_before_read(const rc_read *read);
 
 /* Likewise before a write without a read, of one row or, with an empty key, of the whole table. */
@@ -169,19 +198,5 @@ extern void htable_redo_replay(int64 id, bool as_caller);
 
 /* Gives up the rest of an entry.  Returns false if it has been sent. */
 extern bool htable_redo_forget(int64 id);
-
-/* ---- redo_commit.c ---- */
-
-/* Makes the running COMMIT of so many rows use htable_redo.  Returns false if the database cannot. */
-extern bool htable_redo_begin(int64 rows, bool is_small);
-
-/* Stores looked-up changes of one table, in key order.  Raises the error with which HBase would refuse them. */
-extern void htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows);
-
-/* Completes the entry, and prepares all that sending needs. */
-extern void htable_redo_before_commit(void);
-
-/* Sends the entry if the transaction has committed.  Raises no error. */
-extern void htable_redo_at_xact_end(bool committed);
 
 #endif							/* HTABLE_REDO_H */

@@ -8,7 +8,7 @@
  * and the write would survive the marker, or hide the put.  The guard is tested under the row's
  * lock in the region server, so it also holds against programs outside of PostgreSQL.
  */
-#include "commit.h"
+#include "apply.h"
 
 static const rc_host *const host = &htable_arena;
 

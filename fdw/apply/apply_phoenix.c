@@ -9,7 +9,7 @@
  *
  * Upstream: IndexRegionObserver.setTimestamps, GlobalIndexRegionScanner.prepareIndexMutationsForRebuild.
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 /* Returns the sorted union of these families and those of the Phoenix table. */
 static rc_net_families

@@ -4,28 +4,14 @@
  *
  * A running COMMIT has its entry in a "slot", which is a reusable file.  If the COMMIT does not complete, the file
  * is renamed and kept, by the abort or after a crash by the next session.  Only htable_commit_finish() and
- * journal_resume.c write a kept entry to HBase.  regionclient/journal_format.h defines the bytes.  A file calls
- * only the files that are listed above it here.
+ * journal_resume.c write a kept entry to HBase.  regionclient/journal_format.h defines the bytes.
+ *
+ * Read journal.c first, then journal_rows.c.  journal_calls.c has the SQL interface, which also covers fdw/redo.
  */
 #ifndef HTABLE_JOURNAL_H
 #define HTABLE_JOURNAL_H
 
-#include "apply.h"
-#include "regionclient/journal_format.h"
-
-/* ---- local_changes.c ---- */
-
-/*
- * Hooks that track changes of local tables.  They are called, in this order, when the library is loaded, before a
- * query or COPY starts, and before a query ends.
- */
-extern void htable_local_changes_init(void);
-extern void htable_save_wal_position_before_query(void);
-extern void htable_record_non_hbase_writes(const EState *estate);
-
-/* May the committing transaction have changed more than HBase's tables and sequences? */
-extern bool htable_xact_changed_local_tables(void);
-extern void htable_local_changes_reset(void);
+#include "fdw/apply/apply.h"
 
 /* ---- journal_files.c ---- */
 
@@ -93,9 +79,6 @@ extern void htable_journal_update_or_finish(HtableIncompleteCommit *kept);
 extern void htable_journal_remove(const HtableIncompleteCommit *kept);
 
 /* ---- journal.c: the entry of the running COMMIT ---- */
-
-/* Returns the checksum by which items name the cluster of a connection. */
-extern uint32 htable_journal_cluster_checksum(const HtableConnection *connection);
 
 /* Returns a template item with the server, cluster, table, role and durability with which rows are written. */
 extern rc_journal_item htable_journal_item_template(HtableConnection *connection, Oid serverid, const char *table_name,
@@ -191,13 +174,6 @@ extern bool htable_journal_is_resumable(const HtableIncompleteCommit *kept);
  * 55000.
  */
 extern void htable_resume_interrupted_commit(int64 id);
-
-/* Runs a background worker for a commit of a database, and waits for it.  Returns false if none is free. */
-extern bool htable_run_finisher(const char *function, Oid database, int64 id);
-extern void htable_raise_finisher_failure(Oid database, int64 id, bool has_run) pg_attribute_noreturn();
-
-/* Connects such a worker, starts its transaction, and returns the commit's ID, or 0 for a search. */
-extern int64 htable_finisher_begin(Datum database);
 
 /* ---- journal_tables.c ---- */
 

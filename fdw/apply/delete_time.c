@@ -9,7 +9,7 @@
  * next Put.  An exclusive table has no other clients, so its markers get the time of their COMMIT, as its puts do.
  * Upstream: NormalUserScanQueryMatcher.match (seePastDeleteMarkers).
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 bool
 htable_markers_have_delete_time(HtableApply *apply, HtableDeleteTimestamp option, rc_bytes family)

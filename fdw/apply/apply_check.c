@@ -5,7 +5,7 @@
  * The lookup also finds the delete markers that determine the timestamps of puts.  So COMMIT looks upserts up as
  * well, although they have no conditions.
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 #include "access/relation.h"
 #include "access/transam.h"

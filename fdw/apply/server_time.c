@@ -11,7 +11,7 @@
  * A second put is a second version in a family that keeps several.  It is therefore left out if
  * the condition can compare the only cell whose value changes.
  */
-#include "commit.h"
+#include "apply.h"
 
 static bool
 is_same_column(const rc_cell *cell, rc_bytes family, rc_bytes qualifier)

@@ -1,12 +1,11 @@
 /*
- * redo_commit.c
+ * commit_redo.c
  *		Stores the mutations of the running COMMIT, and sends them after the commit record.
  *
  * XACT_EVENT_COMMIT precedes the release of locks, so other writers still wait while the rows are sent.  No table can
  * be read there, since that might raise an error; so a temporary file keeps a copy of the pieces.
  */
-#include "commit_parts.h"
-#include "redo.h"
+#include "commit.h"
 
 #include "access/table.h"
 #include "access/xact.h"

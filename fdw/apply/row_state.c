@@ -7,7 +7,7 @@
  * column is usually enough.  Otherwise the row is read again: normally, if a marker hides a single version; raw
  * with all versions, if a cell without a qualifier may conceal a family marker.
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 /* Lookups copy a longer cell value only if the change has a condition on it. */
 #define MAX_COPIED_VALUE_BYTES	256

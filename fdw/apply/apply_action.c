@@ -8,7 +8,7 @@
  * a guard tests that they are unchanged (guard.c).  A put at the region server's time needs no guard after a lookup:
  * any write that hides it could as well have happened after it.
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 /*
  * Maximum number of columns that a condition tests one by one for having no cell.  For more, one filter on the row's

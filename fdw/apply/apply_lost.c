@@ -2,7 +2,7 @@
  * apply_lost.c
  *		Finds out by a lookup whether changes with a lost response were written.
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 /* A change with a lost response, whose row is searched for other clients' delete markers. */
 typedef struct DeleteMarkerLookup

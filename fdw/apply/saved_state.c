@@ -1,5 +1,5 @@
 /*
- * commit_seen.c
+ * saved_state.c
  *		Lets the COMMIT of a single row reuse the row state that its statement has read.
  *
  * Most transactions are one UPDATE or DELETE of one row.  COMMIT need not look that row up again: the statement's
@@ -7,7 +7,7 @@
  * HBase rejects the write, COMMIT does the lookup after all.  Several rows always need the lookup, or one might be
  * written before the next is found to be changed.
  */
-#include "commit_parts.h"
+#include "apply.h"
 
 #include "utils/memutils.h"
 

@@ -9,7 +9,7 @@
  * row's lock.  From MIN_COLUMNS_TO_USE_FILTER_TREE cells on, they are instead found by name in a tree of filters, and
  * counted.  A column that must have no cell always gets its own filter.
  */
-#include "commit.h"
+#include "apply.h"
 
 /* Minimum number of compared columns for a tree of filters, in which not every filter sees each cell of the row. */
 #define MIN_COLUMNS_TO_USE_FILTER_TREE	16

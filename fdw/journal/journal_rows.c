@@ -6,7 +6,7 @@
  * delete marker covers a cell that it puts.  It is written under a guard, with the timestamp of its COMMIT.  So
  * even events that no condition detects prevail over it: a marker that arrives meanwhile, and the expiry of a TTL.
  */
-#include "commit_parts.h"
+#include "journal.h"
 
 #include "access/xact.h"
 #include "storage/lmgr.h"

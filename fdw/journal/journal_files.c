@@ -21,7 +21,6 @@
 #include "access/xlog.h"
 #include "common/file_utils.h"
 #include "storage/fd.h"
-#include "storage/lock.h"
 #include "utils/builtins.h"
 #include "utils/xid8.h"
 
@@ -54,9 +53,6 @@
 /* Maximum bytes of each row key in the log message about an incomplete commit. */
 #define MAX_LOGGED_KEY_BYTES	64
 
-/* Advisory lock class for journal entries; the key is an entry's ID, or SLOT_RECOVERY_LOCK_KEY. */
-#define JOURNAL_ADVISORY_LOCK_CLASS	16
-
 /* Advisory lock key that lets only one process at a time collect the journal files of crashed COMMITs. */
 #define SLOT_RECOVERY_LOCK_KEY	0
 
@@ -85,21 +81,12 @@ number_in_file_name(const char *prefix, const char *name)
 	return end != NULL && *end == '\0' ? number : -1;
 }
 
-static LOCKTAG
-journal_lock_tag(int64 id)
-{
-	LOCKTAG		tag;
-
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (id >> 32), (uint32) id, JOURNAL_ADVISORY_LOCK_CLASS);
-	return tag;
-}
-
 #ifdef USE_ASSERT_CHECKING
 /* Does this backend hold the lock on an entry's ID, or on SLOT_RECOVERY_LOCK_KEY? */
 static bool
 holds_journal_lock(int64 id)
 {
-	LOCKTAG		tag = journal_lock_tag(id);
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_JOURNAL, InvalidOid, id);
 
 	return compat_lock_is_held(&tag, ExclusiveLock);
 }
@@ -497,7 +484,7 @@ recover_slot_file_if_crashed(int number, int elevel)
 static void
 recover_crashed_slot_files(int elevel, bool waits)
 {
-	LOCKTAG		tag = journal_lock_tag(SLOT_RECOVERY_LOCK_KEY);
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_JOURNAL, InvalidOid, SLOT_RECOVERY_LOCK_KEY);
 	int64	   *numbers;
 	int			n = list_file_numbers_with_prefix(SLOT_FILE_PREFIX, elevel, &numbers);
 
@@ -535,7 +522,7 @@ HtableIncompleteCommit *
 htable_journal_read_entry(int64 id, bool for_update)
 {
 	HtableIncompleteCommit *kept = palloc0(sizeof(HtableIncompleteCommit));
-	LOCKTAG		tag = journal_lock_tag(id);
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_JOURNAL, InvalidOid, id);
 	bool		is_read;
 	int			fd;
 

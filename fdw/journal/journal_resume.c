@@ -10,14 +10,9 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "postmaster/bgworker.h"
 #include "storage/lmgr.h"
-#include "tcop/tcopprot.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
-
-/* Class of the advisory lock that lets only one session at a time start a worker for a commit. */
-#define WORKER_START_ADVISORY_LOCK_CLASS	17
 
 PGDLLEXPORT void htable_finisher_main(Datum database);
 
@@ -60,23 +55,6 @@ finish_commit_in_this_process(void *id)
 	return false;
 }
 
-int64
-htable_finisher_begin(Datum database)
-{
-	int64		id;
-
-	memcpy(&id, MyBgworkerEntry->bgw_extra, sizeof(id));
-	pqsignal(SIGTERM, die);
-	BackgroundWorkerUnblockSignals();
-	/* The deadlock detector does not know that a session waits for the search of a database. */
-	if (id == 0)
-		SetConfigOption("lock_timeout", "1s", PGC_USERSET, PGC_S_OVERRIDE);
-	BackgroundWorkerInitializeConnectionByOid(DatumGetObjectId(database), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
-	SetCurrentStatementStartTimestamp();
-	StartTransactionCommand();
-	return id;
-}
-
 void
 htable_finisher_main(Datum database)
 {
@@ -84,39 +62,6 @@ htable_finisher_main(Datum database)
 
 	(void) finish_commit_in_this_process(&id);
 	CommitTransactionCommand();
-}
-
-bool
-htable_run_finisher(const char *function, Oid database, int64 id)
-{
-	BackgroundWorker worker = {
-		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,
-		.bgw_library_name = "htable_fdw",.bgw_main_arg = ObjectIdGetDatum(database),.bgw_notify_pid = MyProcPid
-	};
-	BackgroundWorkerHandle *handle = NULL;
-	LOCKTAG		tag;
-
-	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
-	memcpy(worker.bgw_extra, &id, sizeof(id));
-	/* A worker may start one for another task, so each task has its own lock. */
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (id >> 32), (uint32) id, WORKER_START_ADVISORY_LOCK_CLASS);
-	(void) LockAcquire(&tag, ExclusiveLock, false, false);
-	if (RegisterDynamicBackgroundWorker(&worker, &handle))
-		(void) WaitForBackgroundWorkerShutdown(handle);
-	LockRelease(&tag, ExclusiveLock, false);
-	return handle != NULL;
-}
-
-void
-htable_raise_finisher_failure(Oid database, int64 id, bool has_run)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("could not finish incomplete commit %lld of database %u", (long long) id, database),
-			 has_run ? errdetail("The server log has the error of its background worker.") :
-			 errdetail("That needs one of \"max_worker_processes\", and none is free."),
-			 errhint("Run htable_commit_finish() or htable_commit_forget() in that database.")));
 }
 
 static void

@@ -5,7 +5,7 @@
  * A row may contain data that any session has logged but not flushed, such as a value of a sequence.  For a local
  * row the commit record flushes all of that.  A write to HBase comes earlier, and may have no such record.
  */
-#include "sender.h"
+#include "redo.h"
 
 #include "access/xact.h"
 #include "access/xlog.h"

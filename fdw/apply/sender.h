@@ -6,6 +6,7 @@
 #define HTABLE_SENDER_H
 
 #include "fdw/phoenix/index_writes.h"
+#include "fdw/redo/redo.h"
 #include "fdw/statistics/statistics.h"
 
 /*
@@ -64,9 +65,6 @@ typedef struct HtableWriteObserver
 } HtableWriteObserver;
 
 extern const HtableWriteObserver *htable_write_observer;	/* NULL if no observer is installed. */
-
-/* Points to htable_redo_before_write, which depends on this file. */
-extern void (*htable_before_rows_are_written) (const char *table_name, rc_bytes key);
 
 /*
  * Returns the sender of the query whose es_query_cxt is `owner`, and creates one without I/O if needed.  If the
@@ -135,16 +133,5 @@ extern void htable_sender_halt(HtableSender *sender);
 
 /* Returns the current statistics of a sender that has not ended. */
 extern void htable_sender_get_stats(const HtableSender *sender, rc_writer_stats *stats);
-
-/* ---- local_wal.c ---- */
-
-/* Makes the WAL of all sessions as durable as synchronous_commit asks.  Errors: those of interrupts. */
-extern void htable_wal_flush(void);
-
-/* Flushes the WAL of all sessions to the local disk, whatever synchronous_commit says. */
-extern void htable_wal_flush_locally(void);
-
-/* Flushes this session's commit record.  Returns false if the wait for a standby was canceled.  Raises no error. */
-extern bool htable_commit_record_is_durable(void);
 
 #endif							/* HTABLE_SENDER_H */

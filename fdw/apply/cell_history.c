@@ -6,7 +6,7 @@
  * A family or column marker hides its own timestamp and all earlier ones, so only the newest of each is kept.
  * Version markers hide only their own timestamp.
  */
-#include "commit.h"
+#include "apply.h"
 
 #include "common/hashfn.h"
 

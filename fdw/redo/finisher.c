@@ -1,0 +1,58 @@
+/*
+ * finisher.c
+ *		Background workers that finish an incomplete commit in its own database, for a session that waits.
+ */
+#include "redo.h"
+
+#include "access/xact.h"
+#include "postmaster/bgworker.h"
+#include "tcop/tcopprot.h"
+
+int64
+htable_finisher_begin(Datum database)
+{
+	int64		id;
+
+	memcpy(&id, MyBgworkerEntry->bgw_extra, sizeof(id));
+	pqsignal(SIGTERM, die);
+	BackgroundWorkerUnblockSignals();
+	/* The deadlock detector does not know that a session waits for the search of a database. */
+	if (id == 0)
+		SetConfigOption("lock_timeout", "1s", PGC_USERSET, PGC_S_OVERRIDE);
+	BackgroundWorkerInitializeConnectionByOid(DatumGetObjectId(database), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
+	SetCurrentStatementStartTimestamp();
+	StartTransactionCommand();
+	return id;
+}
+
+bool
+htable_run_finisher(const char *function, Oid database, int64 id)
+{
+	BackgroundWorker worker = {
+		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,
+		.bgw_library_name = "htable_fdw",.bgw_main_arg = ObjectIdGetDatum(database),.bgw_notify_pid = MyProcPid
+	};
+	BackgroundWorkerHandle *handle = NULL;
+	/* A worker may start one for another task, so each task has its own lock. */
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_FINISHER, InvalidOid, id);
+
+	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
+	memcpy(worker.bgw_extra, &id, sizeof(id));
+	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	if (RegisterDynamicBackgroundWorker(&worker, &handle))
+		(void) WaitForBackgroundWorkerShutdown(handle);
+	LockRelease(&tag, ExclusiveLock, false);
+	return handle != NULL;
+}
+
+void
+htable_raise_finisher_failure(Oid database, int64 id, bool has_run)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("could not finish incomplete commit %lld of database %u", (long long) id, database),
+			 has_run ? errdetail("The server log has the error of its background worker.") :
+			 errdetail("That needs one of \"max_worker_processes\", and none is free."),
+			 errhint("Run htable_commit_finish() or htable_commit_forget() in that database.")));
+}
