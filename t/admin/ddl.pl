@@ -61,7 +61,7 @@ sub begin_change
 	my $began = now_ms();
 	$db->do("SELECT $case->{sql}", { pg_async => PG_ASYNC });
 	my $kind = $case->{kind} // 'master';
-	wait_for(5, sub { my %asked = $liar->asked; $asked{$kind} >= $case->{asked} }) or diag("$case->{what}: not begun");
+	wait_for(5, sub { my %asked = $liar->asked; $asked{$kind} >= $case->{asked} });
 	return $began;
 }
 

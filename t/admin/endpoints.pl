@@ -13,8 +13,8 @@ use Test::More;
 
 my $t = HTableTest->begin('endpoints');
 my $db = $t->connect;
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my ($port) = $ENV{HTABLE_RS_ADDRESS} =~ /:(\d+)$/;
+my $gate = HTableGate->for_sandbox;
 my ($table, $asked, $moved) = map { $t->table($_) } qw(t asked moved);
 my $is_new = !HTableTest::release_is_before('2.4.5');
 $t->make_server($db, 'gated', hosts => $gate->hosts, write_mode => 'transaction');

@@ -15,8 +15,7 @@ use Test::More;
 
 my $t = HTableTest->begin('bulk_order');
 my ($db, $reader, $early) = map { $t->connect } 1 .. 3;
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 my $table = $t->table('t');
 $t->htool("create\t$table\tcf");
 

@@ -15,8 +15,7 @@ use Test::More;
 
 my $t = HTableTest->begin('exclusive');
 my ($db, $other, $watcher) = map { $t->connect } 1 .. 3;
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 my $columns = q{k text OPTIONS (column ':key') COLLATE "C", n bigint OPTIONS (encoding 'binary'), v text};
 my $exclusive = q{write_mode 'transaction', exclusive 'true'};
 my $future = (time + 3600) * 1000;

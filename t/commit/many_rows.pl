@@ -12,8 +12,7 @@ use Test::More;
 
 my $t = HTableTest->begin('many_rows');
 my ($db, $other) = map { $t->connect } 1, 2;
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 my $table = $t->table('t');
 my $future = (time + 3600) * 1000;
 $t->make_server($db, 'gated', hosts => $gate->hosts);

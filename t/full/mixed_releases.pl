@@ -112,8 +112,7 @@ sub in_worker
 # Returns a proxy through which the new foreign table "gated" reaches the rows of "account".
 sub declare_gated_table
 {
-	my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-	my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+	my $gate = HTableGate->for_sandbox;
 	$gate->watch('Multi');
 	$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
 	$pg->run(qq{CREATE FOREIGN TABLE gated (k text OPTIONS (column ':key') COLLATE "C", n int)}

@@ -176,8 +176,7 @@ phoenix('DROP TABLE @KINDS CASCADE');
 
 # ---- a slow or unreachable catalog or master ----
 
-my ($host, @ports) = (split(/:/, $ENV{HTABLE_RS_ADDRESS}), $ENV{HTABLE_MASTER_ADDRESS} =~ /:(\d+)$/);
-my $gate = HTableGate->new($host, \@ports, $ENV{HTABLE_QUORUM} =~ /:(\d+)$/);
+my $gate = HTableGate->for_sandbox(holds_master => 1);
 $gate->watch(qw(Scan Get));
 $t->make_server($db, 'gated', hosts => $gate->hosts, use_remote_estimate => 'off', truncatable => 'on',
 	operation_timeout => OPERATION_TIMEOUT_MS);

@@ -180,8 +180,7 @@ for my $mode (@modes)
 
 # ---- lost responses, the commit journal, and an index that is dropped under a write ----
 
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi ExecService));
 $t->make_server($db, 'gated', hosts => $gate->hosts, write_mode => 'transaction');
 declare('gated', $columns, q{row_marker '0:_0'}, 'gated');

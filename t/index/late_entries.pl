@@ -13,8 +13,7 @@ use Test::More;
 my $t = HTableTest->begin('late_entries');
 my $db = $t->connect;
 $db->do('SET client_min_messages = warning');
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi Mutate));
 $db->do(q{LOAD 'htable_fdw'; ALTER SERVER hbase OPTIONS (write_mode 'transaction', hosts '} . $gate->hosts . "')");
 

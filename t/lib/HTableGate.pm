@@ -1,6 +1,7 @@
 # HTableGate - a proxy on loopback that holds each RPC of a bulk load until a test has decided to pass or drop it.
 #
 #	$gate = HTableGate->new($host, \@region_servers, @others)	listens at these ports, on another loopback address
+#	$gate = HTableGate->for_sandbox		does so for the sandbox's region server, master and ZooKeeper
 #	$gate->hosts						the value of the server option "hosts" that leads through the proxy
 #	$gate->run($db, $sql, $decide)		runs a statement, and returns its SQLSTATE and its error text
 #	$gate->watch(@methods)				holds the RPCs of these methods instead
@@ -34,6 +35,15 @@ sub new
 		host => $host, address => $address, links => {}, select => IO::Select->new(@listeners),
 		region_servers => { map { $_ => 1 } @$region_servers }, listeners => { map { $_->sockport => $_ } @listeners }
 	}, $class;
+}
+
+# With holds_master, the master's RPCs can be held, too.
+sub for_sandbox
+{
+	my ($class, %options) = @_;
+	my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
+	my ($master, $zookeeper) = map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)};
+	return $class->new($host, $options{holds_master} ? [ $port, $master ] : ([$port], $master), $zookeeper);
 }
 
 sub watch { my ($self, @methods) = @_; return $self->{methods} = join '|', @methods }

@@ -16,8 +16,7 @@ use constant { ANALYZE_SIZE => 2 * 1024 * 1024, LARGEST => 6000, TENANT => 919 }
 
 my $t = HTableTest->begin('analyze_tenants');
 my $db = $t->connect;
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 $gate->watch('Scan');
 $t->make_server($db, 'gated', hosts => $gate->hosts);
 $db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0', <<"SQL";

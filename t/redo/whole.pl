@@ -17,8 +17,7 @@ use Test::More;
 
 my $t = HTableTest->begin('whole', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off', wal_level => 'logical');
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 my %hbase = map { $_ => $t->table($_) } qw(debit credit large);
 $gate->watch(qw(Multi Mutate));
 $t->htool(map { "create\t$_\tcf" } values %hbase);

@@ -241,9 +241,7 @@ my $before = outcome($new, $links);
 $new->do("DELETE FROM t WHERE k = $key");
 is(outcome($new, $links), $before, "a new session's DELETE does not connect to the master");
 
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my ($master, $zookeeper) = map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)};
-my $gate = HTableGate->new($host, [ $port, $master ], $zookeeper);
+my $gate = HTableGate->for_sandbox(holds_master => 1);
 $gate->watch('GetTableDescriptors');
 $key = old_row_after('SELECT FROM t');
 $db->do("ALTER SERVER hbase OPTIONS (ADD past_reads 'error', ADD hosts '" . $gate->hosts . "')");

@@ -18,8 +18,7 @@ my $t = HTableTest->begin('self_finishing', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off',
 	max_prepared_transactions => 1);
 $pg->run('DROP EXTENSION htable_fdw', q{CREATE EXTENSION htable_fdw VERSION '1.5'});
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 my %hbase = map { $_ => $t->table($_) } qw(debit credit);
 $gate->watch(qw(Multi Mutate));
 $t->htool(map { "create\t$_\tcf" } values %hbase);

@@ -13,8 +13,7 @@ use Test::More;
 
 my $t = HTableTest->begin('outside_writers');
 my ($db, $other) = map { $t->connect } 1, 2;
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 my $future = (time + 3600) * 1000;
 my $upsert = q{INSERT INTO t VALUES %s ON CONFLICT (k) DO UPDATE SET a = EXCLUDED.a, b = EXCLUDED.b};
 my ($one, $two) = (q{('@', 'mine', 'mine')}, q{('@', 'mine', 'mine'), ('@+', 'x', 'x')});

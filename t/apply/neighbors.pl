@@ -14,8 +14,7 @@ plan skip_all => 'guards need HBase 2.3' if release_is_before('2.3');
 
 my $t = HTableTest->begin('neighbors');
 my ($db, $other) = map { $t->connect } 1, 2;
-my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
-my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my $gate = HTableGate->for_sandbox;
 my ($key, $time) = (q{k text OPTIONS (column ':key') COLLATE "C"}, q{at bigint OPTIONS (column ':timestamp')});
 my $case = 0;
 $t->make_server($db, 'gated', hosts => $gate->hosts);
