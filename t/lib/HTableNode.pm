@@ -19,10 +19,9 @@ use warnings;
 use DBI;
 use Exporter 'import';
 use File::Temp;
-use HTableTest qw(keep_server_log);
+use HTableTest qw(keep_server_log wait_for);
 use IO::Socket::INET;
 use POSIX ();
-use Time::HiRes ();
 
 our @EXPORT_OK = qw(eventually free_port);
 
@@ -31,14 +30,11 @@ use constant WAIT_TIMEOUT_S => 90;
 
 my @all;
 
-# Calls $code until it returns true or $seconds have passed, and returns its last result.
+# Calls wait_for, with longer pauses and a default timeout.
 sub eventually
 {
 	my ($code, $seconds) = @_;
-	my $end = time + ($seconds // WAIT_TIMEOUT_S);
-	my $result;
-	Time::HiRes::sleep(0.1) until ($result = $code->()) || time > $end;
-	return $result;
+	return wait_for($seconds // WAIT_TIMEOUT_S, $code, 0.1);
 }
 
 # Returns a free TCP port below the kernel's ephemeral range, so that it stays free during a restart.
@@ -259,11 +255,13 @@ sub set
 sub mirror { return $_[0]->value("SELECT $_[2] FROM htable_mirrors WHERE local_table = '$_[1]'::regclass") // '' }
 
 # Waits until a column of the mirror's row in htable_mirrors matches $pattern, and returns its last value.
+# Dies at the timeout, unless the caller uses that value.
 sub awaited
 {
 	my ($self, $local, $column, $pattern) = @_;
 	my $seen;
-	eventually(sub { ($seen = $self->mirror($local, $column)) =~ $pattern });
+	my $matches = eventually(sub { ($seen = $self->mirror($local, $column)) =~ $pattern });
+	die "$column of mirror $local is still '$seen'\n" if !$matches && !defined wantarray;
 	return $seen;
 }
 

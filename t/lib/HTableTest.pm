@@ -17,6 +17,7 @@ package HTableTest;
 use strict;
 use warnings;
 
+use Carp ();
 use DBI;
 use Exporter 'import';
 use IO::Socket::INET ();
@@ -334,18 +335,16 @@ sub explain_values
 
 sub now_ms { return Time::HiRes::clock_gettime(Time::HiRes::CLOCK_MONOTONIC()) * 1000 }
 
-# Calls code until it gives something true; that, or undef after so many seconds.
+# Calls $code until it returns true, with pauses of $pause seconds, and returns its last result.  After $seconds it
+# dies, unless the caller uses that result.
 sub wait_for
 {
-	my ($seconds, $code) = @_;
+	my ($seconds, $code, $pause) = @_;
 	my $end = now_ms() + $seconds * 1000;
-	while (1)
-	{
-		my $result = $code->();
-		return $result if $result;
-		return if now_ms() > $end;
-		Time::HiRes::sleep(0.01);
-	}
+	my $result;
+	Time::HiRes::sleep($pause // 0.01) until ($result = $code->()) || now_ms() > $end;
+	Carp::confess("still waiting after $seconds seconds") if !$result && !defined wantarray;
+	return $result;
 }
 
 # Leaves the log of a test's own PostgreSQL where the sandbox searches for crashes and leaks.
