@@ -57,11 +57,13 @@ DECLARE
 BEGIN
   FOREACH condition IN ARRAY conditions LOOP
     one := format('SELECT * FROM %s WHERE %s', foreign_table, condition);
-    -- as differences(), and how many rows there are, by one scan
-    EXECUTE format('WITH a AS MATERIALIZED (%s), b AS MATERIALIZED (SELECT * FROM %s WHERE %s) '
-      'SELECT (SELECT count(*) FROM a), NOT EXISTS ((TABLE a EXCEPT ALL TABLE b) UNION ALL (TABLE b EXCEPT ALL TABLE a))',
-      one, local_table, condition) INTO rows, same;
-    plan := plan_of(one, ', ANALYZE, TIMING OFF, SUMMARY OFF');
+    -- One scan gives both the plan and the rows.  EXPLAIN discards the result, so settings carry it.
+    plan := plan_of(format('WITH a AS MATERIALIZED (%s), b AS MATERIALIZED (SELECT * FROM %s WHERE %s) '
+      'SELECT set_config(''probe.rows'', count(*)::text, true), set_config(''probe.same'', (NOT EXISTS '
+      '((TABLE a EXCEPT ALL TABLE b) UNION ALL (TABLE b EXCEPT ALL TABLE a)))::text, true) FROM a',
+      one, local_table, condition), ', ANALYZE, TIMING OFF, SUMMARY OFF');
+    rows := current_setting('probe.rows');
+    same := current_setting('probe.same');
     SELECT sum((j #>> '{}')::numeric) INTO ranges FROM jsonb_path_query(plan, 'strict $.**."HBase Ranges"') AS j;
     SELECT sum((j #>> '{}')::numeric) INTO sent FROM jsonb_path_query(plan, 'strict $.**."HBase Rows"') AS j;
     pushed := clauses(one);

@@ -23,10 +23,11 @@ extension_build_wait() {
     say "built and installed ($((SECONDS - EXTENSION_BEGUN))s)"
 }
 
-# No bitcode: it would need the very clang that the server was built with.
+# No bitcode: it would need the very clang that the server was built with.  Debug information for variables
+# would add a quarter to the time; -g1 suffices for backtraces and profiles.
 extension_make() {
     local tree=$ROOT options=(with_llvm=no PRECOMPILE=yes "PG_CONFIG=$(pgroot_config)")
-    local -x COPT="${COPT:-} ${HTABLE_COPT:-}"
+    local -x COPT="-g1 ${COPT:-} ${HTABLE_COPT:-}"
     if with_assertions; then
         tree=$SANDBOX/build
         COPT+=" $ASSERT_CFLAGS"
