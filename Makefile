@@ -155,9 +155,9 @@ else
 	$(srcdir)/tools/sandbox/fixtures.sh $(filter-out --%,$(REGRESS))
 endif
 
-# The TAP scripts of PROVE_TESTS="t/join/joins.pl t/commit/*.pl", or those of the default run, one after the other.
+# The TAP scripts of PROVE_TESTS="t/join/joins.pl t/commit/*.pl", or all that .ci/run runs, one after the other.
 PROVE_TESTS ?= $(filter-out t/full/% t/secure/%,$(call sources,$(shell \
-		awk '/^[0-9]/ { full = $$1 ~ /full/ } /^[a-z]/ && !full { print "t/*/" $$1 ".pl" }' $(srcdir)/t/schedule)))
+		awk '/^\[/ { full = $$1 ~ /long/ } /^[a-z]/ && !full { print "t/*/" $$1 ".pl" }' $(srcdir)/t/schedule)))
 prove_installcheck:
 	$(if $(HTABLE_QUORUM),,$(error the TAP scripts need HBase.  $(NEEDS_HBASE)))
 	cd $(srcdir) && prove -I t $(PROVE_FLAGS) $(PROVE_TESTS)

@@ -48,7 +48,16 @@ is(join("\n", map { "@{$_}" } grep { @{$_} > 1 } @files_of{ sort keys %files_of 
 my @scripts = map { /^([a-z]\w*)/ } lines_of('t/schedule');
 is(join(' ', sort @scripts), join(' ', sort map { m{([^/]+)[.]pl$} } @files), 'each script is in t/schedule, once');
 
-my ($last_group) = join("\n", lines_of('t/schedule')) =~ /^1-alone (.*)/ms;
+open(my $list, '-|', "$root/tools/list-tests") // die "list-tests: $!";
+my %quick_in = map { m{^(\w+)/\S+\tquick\t} ? ($1 => 1) : () } readline $list;
+my %subjects = map { m{^t/(\w+)/.*[.]pl$} ? ($1 => 1) : () } @files;
+is(join(' ', grep { !$quick_in{$_} } sort keys %subjects), '', 'the quick run has a script of each directory');
+
+is(join(' ', map { /^\[(\w+)\] [1-9] / } lines_of('t/schedule')),
+	'quick repository busy fakes waiting serial long test_tools alone alone_long',
+	't/schedule has the groups that the sandbox runs');
+
+my ($last_group) = join("\n", lines_of('t/schedule')) =~ /^\[alone\] (.*)/ms;
 my %alone = map { $_ => 1 } $last_group =~ /^([a-z]\w*)/mg;
 my @stopping = grep { join("\n", map { lines_of($_) } @{ $files_of{$_} // [] }) =~ /\bkill\W+STOP\b/ } @scripts;
 is(join(' ', grep { !$alone{$_} } @stopping), '', 'scripts that stop HBase run alone');

@@ -22,8 +22,8 @@ matrix_main() {
         fi
         # The full tests need the cluster, which old releases do not have, and do not run with assertions.
         if hbase_is_old "${pair#*:}" || [ "${pair%:*}" = assert ]; then full=(); else full=("$@"); fi
-        matrix_sandbox "$pair" test "${full[@]}" | tee "$log" >&2 || true
-        matrix_sandbox "$pair" down >&2 || true
+        matrix_sandbox "$pair" "$ROOT/.ci/run" "${full[@]}" | tee "$log" >&2 || true
+        matrix_sandbox "$pair" "$ROOT/sandbox" down >&2 || true
         sum=$(sed -n '$s/^\([0-9]* passed, [0-9]* failed\)$/\1/p' "$log")
         sum=${sum:-0 passed, 1 failed}
         echo "PostgreSQL ${pair%:*}, HBase ${pair#*:}: $sum ($((SECONDS - begin))s)"
@@ -46,5 +46,5 @@ matrix_sandbox() {
     local pair=$1 postgresql=--pg=${1%:*}
     shift
     if [ "${pair%:*}" = assert ]; then postgresql=--assert; fi
-    "$ROOT/sandbox" "$@" "$postgresql" --hbase "${pair#*:}" 2>&1
+    "$@" "$postgresql" --hbase "${pair#*:}" 2>&1
 }

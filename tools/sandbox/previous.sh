@@ -10,8 +10,8 @@
 # All SQL tests and all groups of the release's t/schedule run, at the size and with the seeds of a
 # default run, so that the checks have the same names each time.  These tests are left out:
 #
-#   - Unit tests, and group 2-lint of either schedule.  They examine the release's sources and
-#     never reach today's library.
+#   - Unit tests, and the groups repository and test_tools of either schedule.  They examine the release's
+#     sources and never reach today's library.
 #   - t/full, t/secure and t/clients.  Each needs servers or packages of its own, and together they
 #     would double the full run.
 #
@@ -58,6 +58,9 @@ previous_extract() {
     mkdir -p "$tree"
     git -C "$ROOT" archive "$1" | tar -x -C "$tree"
     cp "$ROOT/Makefile" "$tree/Makefile"
+    # Up to release 1.6, the groups of t/schedule have numbers for names.
+    sed -i 's/^2 /[busy] &/; s/^2-fake /[fakes] 2 /; s/^3 /[waiting] &/; s/^1 /[serial] &/; s/^2-full /[long] 2 /
+        s/^2-lint /[repository] 2 /; s/^1-alone /[alone] 1 /; s/^1-alone-full /[alone_long] 1 /' "$tree/t/schedule"
     printf '%s\n' 'installcheck: ; $(MAKE) -f Makefile $@' 'build-unit/% regionclient/htable_%: ; @test -x $@' \
         >"$tree/GNUmakefile"
     printf '#!/usr/bin/env bash\nexec %q "$@"\n' "$ROOT/sandbox" >"$tree/sandbox"
@@ -84,28 +87,26 @@ previous_names() {
     awk '/^[a-z]/ { print $1 }' "$ROOT/t/schedule" | previous_without "$PREVIOUS_LEFT_OUT"
 }
 
-# Runs all tests, in the same order as suites_open.
+# Runs all tests, in the order of the schedule.
 previous_all() {
     # shellcheck disable=SC2046
     lane sql previous_sql $(previous_sql_names)
     htool_serve
-    previous_group 2
+    previous_group busy
     lanes_wait
-    lane fakes previous_group 2-fake
-    previous_group 3
-    previous_group 1
+    previous_group quick
+    lane fakes previous_group fakes
+    previous_group waiting
+    previous_group serial
     lanes_wait
-    previous_group 2-full
+    previous_group long
     # shellcheck disable=SC2046
     tests_queue 1 $(scripts_late | tr ' ' '\n' | grep -xFf <(previous_names))
-    previous_group 1-alone
-    previous_group 1-alone-full
+    previous_group alone
+    previous_group alone_long
 }
 
-previous_group() {
-    # shellcheck disable=SC2046
-    tests_queue "${1%%-*}" $(tests_of_group "$1" | previous_without "$PREVIOUS_LEFT_OUT $(scripts_late)")
-}
+previous_group() { tests_queue_group "$1" "$PREVIOUS_LEFT_OUT" "$(scripts_late)"; }
 
 previous_named() {
     local name sql=() scripts=()

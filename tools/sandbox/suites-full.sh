@@ -20,14 +20,16 @@ full_parts() {
     fi
     cat <<'PARTS'
 secure           servers              the parts of --full --secure, in the secured sandbox
-lint             -                    tools/lint, and group 2-lint of t/schedule
+lint             -                    tools/lint, and group repository of t/schedule
+test_tools       -                    group test_tools of t/schedule
 sql              servers              the SQL tests
 unit             -                    the unit tests, with sanitizers and without
-scripts_busy     servers,tools,htool  group 2 of t/schedule
-scripts_fake     servers,tools,htool  group 2-fake of t/schedule
-scripts_waiting  servers,tools,htool  groups 3 and 1 of t/schedule
-scripts_long     servers,tools,htool  group 2-full of t/schedule
-scripts_alone    servers,tools,htool  groups 1-alone and 1-alone-full of t/schedule
+scripts_quick    servers,tools,htool  group quick of t/schedule
+scripts_busy     servers,tools,htool  group busy of t/schedule
+scripts_fake     servers,tools,htool  group fakes of t/schedule
+scripts_waiting  servers,tools,htool  groups waiting and serial of t/schedule
+scripts_long     servers,tools,htool  group long of t/schedule
+scripts_alone    servers,tools,htool  groups alone and alone_long of t/schedule
 previous_release servers,tools        the last release's SQL tests and scripts, against today's library
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
 clients          servers              applications of SQLAlchemy and Django

@@ -1,10 +1,8 @@
-# suites.sh - `sandbox test`: every test, or those that are named.
+# suites.sh - `sandbox test`: the quick tests, the rest, or those that are named.
 #
-# Most tests wait: for PostgreSQL, which waits for HBase.  So lanes run side by side:
-# compilers and unit tests; the secured sandbox, which has ports and folders of
-# its own; on the open one the SQL tests, and scripts, some at a time.  What others would
-# disturb comes at the end, beside the linters.  The suites consist of parts, which --full can run alone and skips
-# once they have passed (suites-full.sh, parts.sh).
+# Most tests wait: for PostgreSQL, which waits for HBase.  So lanes run side by side, and the unit tests, the linters
+# and the secured sandbox get the processor time that the others leave.  What others would disturb comes at the end.
+# The suites consist of parts, which --full can run alone and skips once they have passed (suites-full.sh, parts.sh).
 #
 # Progress goes to standard error; the last line of standard output is the sum.
 
@@ -13,15 +11,18 @@ WEAK_CHECK="ADD weak_write_check 'on'"
 
 suites_usage() {
     cat <<'HELP'
-usage: ./sandbox test [NAME... | --list]
+usage: ./sandbox test [--rest | NAME... | --list]
        ./sandbox test --full [--fresh] [PART... | --list]
 
-All tests; or those named, on servers that are up, building only what has changed.
+The quick tests: the linters, the unit tests, the SQL tests, and some scripts of each
+directory.  Or those named, on servers that are up, building only what has changed.
 A script may be named without its directory: joins is join/joins.  A directory, such
 as mirror/ or t/mirror, names all tests in it.
 
-  --list   the names, and what each test checks; with --full the parts, and which have passed
-  --full   more of the random tests, from a random seed (HTABLE_TEST_SEED), and the tests
+  --rest   the other scripts, and the tests with Kerberos; .ci/run runs both kinds
+  --list   the names, the run that has each test, and what it checks; with --full the parts,
+           and which have passed
+  --full   both kinds, more of the random tests, from a random seed (HTABLE_TEST_SEED), and the tests
            that take long: on the cluster, with Phoenix, of the packages.  It runs all parts,
            or those named.  While the commit, the working tree, the versions and the settings
            stay the same, it keeps the seed and skips the parts that have passed.
@@ -31,11 +32,13 @@ HELP
 
 suites_main() {
     local names=() list=no
+    SUITES_REST=no
     SUITES_FULL=no
     SUITES_FRESH=no
     export HTABLE_COPT=${HTABLE_COPT--Werror}
     while [ $# -gt 0 ]; do
         case $1 in
+            --rest) SUITES_REST=yes ;;
             --full) SUITES_FULL=yes ;;
             --fresh) SUITES_FRESH=yes ;;
             --list) list=yes ;;
@@ -45,6 +48,9 @@ suites_main() {
         esac
         shift
     done
+    if [ "$SUITES_REST" = yes ] && { [ "$SUITES_FULL$list${names[*]}" != nono ] || secure; }; then
+        die "--rest cannot be combined with --full, --secure, --list or names"
+    fi
     if [ "$SUITES_FULL" = yes ]; then
         . "$ROOT/tools/sandbox/parts.sh"
         . "$ROOT/tools/sandbox/suites-full.sh"
@@ -74,7 +80,7 @@ suites_list() {
     if [ "$SUITES_FULL" = yes ]; then
         full_list
     else
-        "$ROOT/tools/list-tests" | awk -F '\t' '{ printf "%-28s %s\n", $1, $2 }'
+        "$ROOT/tools/list-tests" | awk -F '\t' '{ printf "%-32s %-6s %s\n", $1, $2, $3 }'
     fi
 }
 
@@ -153,38 +159,49 @@ suite_part() {
 
 # On an HBase that lets everybody in.
 suites_open() {
-    lane secure gives_way 5 suite_part secure suite_secure
-    lane sql suite_part sql suite_sql
+    if [ "$SUITES_REST" = no ]; then lane sql suite_part sql suite_sql; fi
     # With --full this belongs to the set-up, so that no part passes with outdated programs.
     if [ "$SUITES_FULL" = no ]; then suite_make unit-tools; fi
-    lane unit gives_way 10 suite_part unit suite_unit
     if [ "$SUITES_FULL" = no ] || full_needs htool; then htool_serve; fi
-    suite_part scripts_busy scripts_queue 2
     lanes_wait
-    lane fakes suite_part scripts_fake scripts_queue 2-fake
-    suite_part scripts_waiting suite_scripts_waiting
-    lanes_wait
-    if [ "$SUITES_FULL" = yes ]; then suite_part scripts_long scripts_queue 2-full; fi
-    # The last scripts mostly wait, and leave the processors to the linters.
-    # shellcheck disable=SC2046
-    lane lint gives_way 19 suite_part lint tests_queue 2 $(tests_of_repository)
-    suite_part scripts_alone suite_scripts_alone
-    lanes_wait
+    if [ "$SUITES_REST" = no ]; then suites_open_quick; fi
+    if [ "$SUITES_REST" = yes ] || [ "$SUITES_FULL" = yes ]; then suites_open_rest; fi
     htool_serve_end
     if [ "$SUITES_FULL" = yes ]; then suites_open_full; fi
 }
 
+suites_open_quick() {
+    lane unit gives_way 10 suite_part unit suite_unit
+    # shellcheck disable=SC2046
+    lane lint gives_way 15 suite_part lint tests_queue 2 lint $(tests_of_group repository)
+    suite_part scripts_quick scripts_queue quick
+    lanes_wait
+}
+
+suites_open_rest() {
+    lane secure gives_way 5 suite_part secure suite_secure
+    suite_part scripts_busy scripts_queue busy
+    lanes_wait
+    lane fakes suite_part scripts_fake scripts_queue fakes
+    suite_part scripts_waiting suite_scripts_waiting
+    lanes_wait
+    if [ "$SUITES_FULL" = yes ]; then suite_part scripts_long scripts_queue long; fi
+    lane test_tools gives_way 19 suite_part test_tools tests_queue_group test_tools
+    suite_part scripts_alone suite_scripts_alone
+    lanes_wait
+}
+
 suite_scripts_waiting() {
     if [ "$SUITES_FULL" = yes ]; then suite_jars; fi
-    scripts_queue 3
-    scripts_queue 1
+    scripts_queue waiting
+    scripts_queue serial
 }
 
 suite_scripts_alone() {
     # shellcheck disable=SC2046
     if [ -n "$(scripts_late)" ]; then tests_queue 1 $(scripts_late); fi
-    scripts_queue 1-alone
-    if [ "$SUITES_FULL" = yes ]; then scripts_queue 1-alone-full; fi
+    scripts_queue alone
+    if [ "$SUITES_FULL" = yes ]; then scripts_queue alone_long; fi
 }
 
 # scripts_late: those that wait for all others.  HBase 2.0 replicates nothing for minutes while
@@ -193,11 +210,7 @@ scripts_late() {
     if release_is_before 2.1; then echo mirror mirror_peer mirror_master mirror_gaps mirror_isolation mirror_rows mirror_roles mirror_upgrade manual; fi
 }
 
-# scripts_queue GROUP: those of t/schedule, as many at a time as the group's name begins with.
-scripts_queue() {
-    # shellcheck disable=SC2046
-    tests_queue "${1%%-*}" $(tests_of_group "$1" | awk -v late=" $(scripts_late) " '!index(late, " " $1 " ")')
-}
+scripts_queue() { tests_queue_group "$1" "$(scripts_late)"; }
 
 suite_sql() {
     suite_fixtures

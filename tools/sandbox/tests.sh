@@ -179,13 +179,22 @@ tests_sum() {
 # tests_have_failed FILE: succeeds if a file like logs/times has a failed check.
 tests_have_failed() { [[ $(tests_sum "$1") != *", 0 failed" ]]; }
 
-# tests_of_group GROUP: prints the scripts of that group of t/schedule.
+# tests_of_group GROUP...: prints the scripts of these groups of t/schedule.
 tests_of_group() {
-    awk -v group="$1" '/^[0-9]/ { mine = $1 == group } mine && /^[a-z]/ { print $1 }' "$ROOT/t/schedule"
+    awk -F '[][ ]' -v groups=" $* " '/^\[/ { mine = index(groups, " " $2 " ") } mine && /^[a-z]/ { print $1 }' \
+        "$ROOT/t/schedule"
+}
+
+# tests_queue_group GROUP [NAME...]: runs the scripts of a group, except the named ones, as many at a time as
+# t/schedule says.
+tests_queue_group() {
+    # shellcheck disable=SC2046
+    tests_queue "$(awk -v group="[$1]" '$1 == group { print $2 }' "$ROOT/t/schedule")" \
+        $(tests_of_group "$1" | awk -v out=" ${*:2} " '!index(out, " " $1 " ")')
 }
 
 # Prints, in one line, the names of the tests that check the repository and the test tools, not the product.
-tests_of_repository() { echo "lint $(tests_of_group 2-lint | paste -sd ' ')"; }
+tests_of_repository() { echo "lint $(tests_of_group repository test_tools | paste -sd ' ')"; }
 
 # Prints the slowest tests, and the totals as the last line.  Checks of the repository have separate totals, and
 # count in the last line only if they fail.
