@@ -20,7 +20,9 @@ java_build() {
         cp -r "$HTABLE_CLASSES" "$new"      # of the sandbox whose tests began this one
     else
         mkdir -p "$new"
-        javac -nowarn -Xlint:-options --release 11 -d "$new" -cp "$(jars_of_client)/*" \
+        # shellcheck disable=SC2086
+        javac ${JVM_LIGHT//-XX/-J-XX} -proc:none -nowarn -Xlint:-options --release 11 \
+            -d "$new" -cp "$(jars_of_client)/*" \
             "$ROOT"/tools/java/*.java >"$LOGS/javac.log" 2>&1 9>&- ||
             die "javac failed ($(grep -m 1 error "$LOGS/javac.log")); log: $LOGS/javac.log"
         mkdir "$new/last"

@@ -133,13 +133,17 @@ lane() {
     LANES+=("$!:$name")
 }
 
-# One that ended before its time counts as a failed test.
+# lanes_wait [NAME]: waits for this lane, or for all.  One that ended before its time counts as a failed test.
 lanes_wait() {
-    local lane
+    local lane others=()
     for lane in "${LANES[@]}"; do
-        wait "${lane%%:*}" || test_left "${lane#*:}" 0 1 0
+        if [ "${1:-${lane#*:}}" = "${lane#*:}" ]; then
+            wait "${lane%%:*}" || test_left "${lane#*:}" 0 1 0
+        else
+            others+=("$lane")
+        fi
     done
-    LANES=()
+    LANES=("${others[@]}")
 }
 
 suites_stop() {
@@ -159,21 +163,25 @@ suite_part() {
 
 # On an HBase that lets everybody in.
 suites_open() {
-    if [ "$SUITES_REST" = no ]; then lane sql suite_part sql suite_sql; fi
-    # With --full this belongs to the set-up, so that no part passes with outdated programs.
-    if [ "$SUITES_FULL" = no ]; then suite_make unit-tools; fi
-    if [ "$SUITES_FULL" = no ] || full_needs htool; then htool_serve; fi
-    lanes_wait
-    if [ "$SUITES_REST" = no ]; then suites_open_quick; fi
+    if [ "$SUITES_REST" = yes ]; then suites_prepare_scripts; else suites_open_quick; fi
     if [ "$SUITES_REST" = yes ] || [ "$SUITES_FULL" = yes ]; then suites_open_rest; fi
     htool_serve_end
     if [ "$SUITES_FULL" = yes ]; then suites_open_full; fi
 }
 
+suites_prepare_scripts() {
+    # With --full this belongs to the set-up, so that no part passes with outdated programs.
+    if [ "$SUITES_FULL" = no ]; then suite_make unit-tools; fi
+    if [ "$SUITES_FULL" = no ] || full_needs htool; then htool_serve; fi
+}
+
 suites_open_quick() {
-    lane unit gives_way 10 suite_part unit suite_unit
+    lane sql suite_part sql suite_sql
     # shellcheck disable=SC2046
-    lane lint gives_way 15 suite_part lint tests_queue 2 lint $(tests_of_group repository)
+    lane lint gives_way 5 suite_part lint tests_queue 1 lint $(tests_of_group repository)
+    suites_prepare_scripts
+    lane unit gives_way 10 suite_part unit suite_unit
+    lanes_wait sql
     suite_part scripts_quick scripts_queue quick
     lanes_wait
 }
