@@ -91,6 +91,26 @@ tests_have_failed "$TESTS_TIMES" && grep -q '^timeout: ' "$(test_log hangs)"
 SH
 }
 
+# Runs .ci/run with a sandbox that runs these commands for the quick tests and for the rest.  Returns whether it
+# succeeds, and its last line.
+sub ci_run
+{
+	my ($quick, $rest, @arguments) = @_;
+	system('sh', '-c', 'cp -r "$0/.ci" "$1" && echo "$2" >"$1/sandbox" && chmod +x "$1/sandbox"', $root, $logs,
+		qq{#!/bin/sh\nif [ "\$2" = --rest ]; then $rest; else $quick; fi}) == 0 or die "no sandbox was made: $?";
+	delete local $ENV{HTABLE_SECURE};
+	open(my $out, '-|', "$logs/.ci/run", @arguments) // die ".ci/run: $!";
+	chomp(my @printed = readline $out);
+	return (close $out ? 'succeeds' : 'fails') . ": $printed[-1]";
+}
+
+my ($passes, $fails, $dies) = ('echo 2 passed, 0 failed', 'echo 1 passed, 3 failed; exit 1', 'exit 137');
+is(ci_run($passes, $passes, qw(--pg 18 --assert)), 'succeeds: 4 passed, 0 failed', '.ci/run adds up both runs');
+is(ci_run($passes, $fails), 'fails: 3 passed, 3 failed', '... and fails with the rest');
+is(ci_run($fails, $passes), 'fails: 1 passed, 3 failed', '... and ends after a failure of the quick tests');
+is(ci_run($passes, $dies), 'fails: 2 passed, 1 failed', '... and counts a run without a sum as a failure');
+is(ci_run($passes, $dies, 'joins'), 'succeeds: 2 passed, 0 failed', '... and runs named tests once');
+
 my @scripts = grep { -f } "$root/sandbox", map { glob "'$root/$_'/*" } qw(tools tools/sandbox bench debian/tests .ci);
 is_deeply([ map { early_readers($_) } @scripts ], [], 'no script pipes into a command that exits early');
 
