@@ -321,8 +321,9 @@ sub finish
 	{
 		$self->stop;
 		$self->start;
-		eventually(sub { !$self->has_peer })
-			if $self->refusal('DROP EXTENSION IF EXISTS htable_fdw CASCADE') eq 'no error';
+		warn "the peer of a mirror stays\n"
+			if $self->refusal('DROP EXTENSION IF EXISTS htable_fdw CASCADE') eq 'no error'
+			&& !eventually(sub { !$self->has_peer });
 	}
 	return $self->stop('immediate');
 }
