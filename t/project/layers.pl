@@ -79,10 +79,10 @@ like(complaints_of('fdw/source/spool.c', 'ops = &htable_overlay_stage;'),
 	qr{only pipeline\.c names stages}, 'only the builder of the pipeline names stages');
 like(complaints_of('fdw/plan/cost.c', 'if (mapping->options->snapshot != NULL)'),
 	qr{ask the capabilities of the source}, 'the planner may not test for a snapshot');
-like(complaints_of('fdw/source/source.h', $_), qr{does not list the pointer htable_later_hook$}m,
+like(complaints_of('fdw/source/source.h', $_), qr{does not list the pointer htable_later2$}m,
 	"a pointer that could call a later layer must be listed: $_")
-	for 'extern void (*htable_later_hook) (int n);', 'extern const HtableCallbacks *htable_later_hook;',
-	'extern HtableCallback htable_later_hook;';
+	for 'extern void (*htable_later2) (int n);', 'extern const HtableCallbacks *htable_later2;',
+	'extern HtableCallback htable_later2;', 'extern void (*htable_later2[2]) (int n);';
 like(complaints_of('docs/dev/architecture.md', "### Calls to later layers\n| `htable_gone` | A reason. |"),
 	qr{there is no pointer htable_gone$}m, '... and a listed one must exist');
 
