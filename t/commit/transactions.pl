@@ -20,7 +20,8 @@ my $db = $t->connect;
 my $other = $t->connect;
 my $table = $t->table('acc');
 $_->do('SET client_min_messages = error') for $db, $other;
-$t->htool("create\t$table\tcf,VERSIONS=5;attr\tb");
+my $create = "create\t$table\tcf,VERSIONS=5;attr\tb";
+$t->htool($create);
 $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 
 my $columns = q{id text OPTIONS (column ':key') COLLATE "C", t text, n bigint OPTIONS (encoding 'binary')};
@@ -286,7 +287,10 @@ sub interrupt
 	wait_for(60, sub {
 		!$other->selectrow_array("SELECT 1 FROM pg_stat_activity WHERE pid = $writer->{pg_pid} AND state = 'active'");
 	});
-	return ($state, $said, $other->selectrow_array("SELECT count(*) FROM acc WHERE id >= 'z'"));
+	my $count = $other->selectrow_array("SELECT count(*) FROM acc WHERE id >= 'z'");
+	# Deleting the rows would take long, and every later scan would read their delete markers.
+	$t->htool($create);
+	return ($state, $said, $count);
 }
 begin_anew();
 is(join('', interrupt('pg_cancel_backend')), 60000, 'a cancel comes too late for a COMMIT that is writing');
