@@ -9,7 +9,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(how_many put wait_for);
+use HTableTest qw(how_many put);
 use HTableUtils qw(chance outcome pick plan_of);
 use Test::More;
 use Time::HiRes qw(sleep);
@@ -208,8 +208,7 @@ $first->do(foreign_table($_, 'k int, n int', 'k', $_) . "; INSERT INTO $_ SELECT
 	for qw(large other);
 $first->do('CREATE SEQUENCE evaluations');
 my $alone = rpcs_beside('');
-# The COMMITs of other scripts can cause a second read, since all tables share the slots of write stamps.
-ok(wait_for(60, sub { rpcs_beside('UPDATE other SET n = 1; UPDATE large SET n = 1 WHERE k = 6000') <= $alone }),
+cmp_ok(rpcs_beside('UPDATE other SET n = 1; UPDATE large SET n = 1 WHERE k = 6000'), '<=', $alone,
 	'a large COMMIT on another table causes no second read');
 cmp_ok(rpcs_beside('UPDATE large SET n = 1 WHERE k > 3000'), '<=', $alone + 25, 'one on the same table causes batches');
 is(outcome($first, 'SELECT last_value FROM evaluations'), 3 * 3000, '... and unchanged rows are evaluated once');
