@@ -79,12 +79,9 @@ previous_java() {
 
 previous_sql_names() { schedule_of | tr ' ' '\n' | sed '/^test:$/d; s|^|sql/|'; }
 
-# previous_without NAMES: filters out the lines whose first word is in NAMES.
-previous_without() { awk -v out=" $1 " '!index(out, " " $1 " ")'; }
-
 previous_names() {
     previous_sql_names
-    awk '/^[a-z]/ { print $1 }' "$ROOT/t/schedule" | previous_without "$PREVIOUS_LEFT_OUT"
+    awk '/^[a-z]/ { print $1 }' "$ROOT/t/schedule" | tests_without "$PREVIOUS_LEFT_OUT"
 }
 
 # Runs all tests, in the order of the schedule.

@@ -48,7 +48,8 @@ suites_main() {
         esac
         shift
     done
-    if [ "$SUITES_REST" = yes ] && { [ "$SUITES_FULL$list${names[*]}" != nono ] || secure; }; then
+    if [ "$SUITES_REST" = yes ] &&
+        { [ "$SUITES_FULL" = yes ] || [ "$list" = yes ] || [ ${#names[@]} != 0 ] || secure; }; then
         die "--rest cannot be combined with --full, --secure, --list or names"
     fi
     if [ "$SUITES_FULL" = yes ]; then
@@ -177,8 +178,7 @@ suites_prepare_scripts() {
 
 suites_open_quick() {
     lane sql suite_part sql suite_sql
-    # shellcheck disable=SC2046
-    lane lint gives_way 5 suite_part lint tests_queue 1 lint $(tests_of_group repository)
+    lane lint gives_way 5 suite_part lint suite_lint
     suites_prepare_scripts
     lane unit gives_way 10 suite_part unit suite_unit
     lanes_wait sql
@@ -219,6 +219,11 @@ scripts_late() {
 }
 
 scripts_queue() { tests_queue_group "$1" "$(scripts_late)"; }
+
+suite_lint() {
+    tests_queue 1 lint
+    tests_queue_group repository
+}
 
 suite_sql() {
     suite_fixtures

@@ -185,12 +185,15 @@ tests_of_group() {
         "$ROOT/t/schedule"
 }
 
+# tests_without NAME...: filters out the lines whose first word is one of the names.
+tests_without() { awk -v out=" $* " '!index(out, " " $1 " ")'; }
+
 # tests_queue_group GROUP [NAME...]: runs the scripts of a group, except the named ones, as many at a time as
 # t/schedule says.
 tests_queue_group() {
     # shellcheck disable=SC2046
     tests_queue "$(awk -v group="[$1]" '$1 == group { print $2 }' "$ROOT/t/schedule")" \
-        $(tests_of_group "$1" | awk -v out=" ${*:2} " '!index(out, " " $1 " ")')
+        $(tests_of_group "$1" | tests_without "${@:2}")
 }
 
 # Prints, in one line, the names of the tests that check the repository and the test tools, not the product.
