@@ -41,6 +41,7 @@ typedef struct CommitPart
 	List	   *rows;			/* The HtableRowChanges of the current batch, in key order. */
 	List	   *checked;		/* OIDs of the foreign tables already compared with Phoenix's catalog. */
 	List	   *writes;			/* The members of `rows` that write, and are not only locked. */
+	bool		has_writes;		/* A row has been seen that is not only locked. */
 	bool		has_upsert;		/* A row has been seen that needs no permission to read. */
 } CommitPart;
 
@@ -159,6 +160,7 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_has_writes(&row->net))
 		part->writes = lappend(part->writes, row);
+	part->has_writes |= part->writes != NIL;
 	if (writer->is_exclusive && !part->has_upsert && !rc_netrow_has_conditions(&row->net))
 	{
 		part->has_upsert = true;
@@ -663,16 +665,21 @@ bool
 htable_commit_choose_redo(HtableCommit *commit)
 {
 	int			writes = count_writes_of_batch(commit);
+	bool		has_writes = false;
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
 	{
-		if (!htable_commits_unconditionally(((CommitPart *) lfirst(lc))->pending))
+		const CommitPart *part = lfirst(lc);
+
+		/* The lookup checks the rows that are only locked, and nothing is sent for them. */
+		if (part->has_writes && !htable_commits_unconditionally(part->pending))
 			return false;
+		has_writes |= part->has_writes;
 	}
 	/* A single row is atomic by itself.  But if it arrived late, other writers would have maintained wrong entries. */
-	if (commit->single_batch && !commit->changes_entries &&
-		(writes == 0 || (writes == 1 && !htable_xact_changed_local_tables())))
+	if (!has_writes ||
+		(commit->single_batch && !commit->changes_entries && writes == 1 && !htable_xact_changed_local_tables()))
 		return false;
 	commit->uses_redo = !commit->cannot_probe && htable_redo_begin(htable_pending_total_rows(), commit->single_batch);
 	if (commit->uses_redo)
