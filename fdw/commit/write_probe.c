@@ -18,6 +18,7 @@ typedef struct KindOfWrite
 {
 	const HtableRowChange *row;
 	rc_cell		cell;			/* The largest such cell, which is of `row`.  Its value has only a length. */
+	int64		latest;			/* The latest timestamp of such cells. */
 } KindOfWrite;
 
 /*
@@ -76,10 +77,11 @@ htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_ac
 			KindOfWrite *kind = find_kind_of_write(kinds, cell);
 
 			if (kind == NULL)
-				kinds = lappend(kinds, kind = palloc_object(KindOfWrite));
-			else if (cell->value.len <= Max(kind->cell.value.len, SMALL_VALUE_BYTES))
+				kinds = lappend(kinds, kind = palloc0_object(KindOfWrite));
+			kind->latest = Max(kind->latest, (int64) cell->timestamp);
+			if (kind->row != NULL && cell->value.len <= Max(kind->cell.value.len, SMALL_VALUE_BYTES))
 				continue;
-			*kind = (KindOfWrite) {row, {.type = cell->type,.value.len = cell->value.len}};
+			*kind = (KindOfWrite) {row, {.type = cell->type,.value.len = cell->value.len}, kind->latest};
 			kind->cell.family = htable_bytes_copy(cell->family);
 			kind->cell.qualifier = htable_bytes_copy(cell->qualifier);
 		}
@@ -111,7 +113,14 @@ htable_probe_kinds_of_writes(const HtableApply *apply, const List *kinds)
 	const ListCell *lc;
 
 	foreach(lc, kinds)
-		(void) probe_unless_just_accepted(apply, lfirst(lc), true);
+	{
+		const KindOfWrite *kind = lfirst(lc);
+
+		(void) probe_unless_just_accepted(apply, kind, true);
+		if (kind->cell.type == RC_CELL_PUT && kind->latest > htable_instant_now() + RC_MAX_CLOCK_SKEW_MS)
+			htable_probe_timestamp(apply->connection, apply->table_name, kind->row->key,
+								   (rc_column) {kind->cell.family, kind->cell.qualifier}, kind->latest);
+	}
 }
 
 bool

@@ -137,3 +137,38 @@ htable_probe_if_write_is_refused(HtableConnection *connection, const char *table
 	(void) probe_endpoint_by_noop_actions(connection, table_name, &action, 1, why);
 	return why->status != RC_OK;
 }
+
+/*
+ * HBase tests timestamps after a condition.  So this probe follows its Put by one to an impossible family, which fails
+ * the atomic action if the timestamp has not (HRegion.BatchOperation.checkAndPrepareMutation).
+ */
+static bool
+timestamp_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column,
+					 int64 timestamp, rc_error *why)
+{
+	rc_cell		cells[] = {
+		{.family = column.family,.qualifier = column.qualifier,.timestamp = timestamp,.type = RC_CELL_PUT},
+		{.family = htable_text_bytes(".htable_fdw_probe"),.timestamp = timestamp,.type = RC_CELL_PUT}
+	};
+	rc_action	action = {key, (rc_mutation[]) {{RC_PUT, &cells[0], 1}, {RC_PUT, &cells[1], 1}}, 2};
+
+	*why = (rc_error) {RC_OK};
+	(void) probe_endpoint_by_noop_actions(connection, table_name, &action, 1, why);
+	return strstr(why->java_class, "FailedSanityCheckException") != NULL;
+}
+
+void
+htable_probe_timestamp(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column,
+					   int64 timestamp)
+{
+	bool		accepts_any;
+	rc_error	why;
+
+	if (!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ANY_TIMESTAMP, &accepts_any))
+	{
+		accepts_any = !timestamp_is_refused(connection, table_name, key, column, RC_TIMESTAMP_LATEST - 1, &why);
+		htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_ANY_TIMESTAMP, accepts_any);
+	}
+	if (!accepts_any && timestamp_is_refused(connection, table_name, key, column, timestamp, &why))
+		htable_raise(connection, table_name, &why);
+}

@@ -313,6 +313,7 @@ typedef enum HtableEndpointKind
 	HTABLE_ENDPOINT_ROWS,		/* HBase's MultiRowMutationService. */
 	HTABLE_ENDPOINT_AGGREGATE,	/* HBase's AggregateService. */
 	HTABLE_ENDPOINT_WRITES,		/* HBase's built-in service for mutations, which a table may refuse. */
+	HTABLE_ENDPOINT_ANY_TIMESTAMP,	/* That service, without a limit on future timestamps. */
 	HTABLE_ENDPOINT_KINDS
 } HtableEndpointKind;
 
@@ -331,6 +332,10 @@ extern bool htable_endpoint_is_missing(HtableConnection *connection, const char 
  */
 extern bool htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
 											 rc_column column, bool is_put, Size value_len, rc_error *why);
+
+/* Raises HBase's error if the table refuses to write a column at a time so far in the future.  Writes nothing. */
+extern void htable_probe_timestamp(HtableConnection *connection, const char *table_name, rc_bytes key,
+								   rc_column column, int64 timestamp);
 
 /*
  * Returns true if the connection has recently learned whether the table has the endpoint.  Sets *there to the last
