@@ -38,6 +38,8 @@ static struct
 	shmem_startup_hook_type shmem_startup;
 }			next;
 
+static bool has_mirrors = false;
+
 /* ---- the planner ---- */
 
 static PlannedStmt *
@@ -180,6 +182,8 @@ on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtili
 {
 	HtableIndexCommand *command = htable_index_command_parse(plan->utilityStmt);
 
+	if (IsA(plan->utilityStmt, DropdbStmt))
+		htable_redo_before_drop_database(((DropdbStmt *) plan->utilityStmt)->dbname);
 	if (command != NULL)
 	{
 		plan = copyObject(plan);
@@ -189,6 +193,18 @@ on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtili
 		next.utility(plan, sql, read_only_tree, context, params, environment, dest, completion);
 	if (command != NULL)
 		htable_index_command_end(command, sql);
+}
+
+static void
+on_object_access(ObjectAccessType access, Oid class, Oid object, int column, void *arg)
+{
+	if (next.object_access != NULL)
+		next.object_access(access, class, object, column, arg);
+	if (access != OAT_DROP || column != 0)
+		return;
+	htable_redo_before_drop(class);
+	if (has_mirrors)
+		htable_mirror_before_drop(class, object);
 }
 
 void
@@ -212,18 +228,11 @@ htable_hooks_install(void)
 	ExecutorEnd_hook = on_executor_end;
 	next.utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
 	ProcessUtility_hook = on_utility;
+	next.object_access = object_access_hook;
+	object_access_hook = on_object_access;
 }
 
 /* ---- mirrors ---- */
-
-static void
-on_object_access(ObjectAccessType access, Oid class, Oid object, int column, void *arg)
-{
-	if (next.object_access != NULL)
-		next.object_access(access, class, object, column, arg);
-	if (access == OAT_DROP && column == 0)
-		htable_mirror_before_drop(class, object);
-}
 
 static void
 on_shmem_request(void)
@@ -244,8 +253,7 @@ on_shmem_startup(void)
 void
 htable_hooks_install_for_mirrors(void)
 {
-	next.object_access = object_access_hook;
-	object_access_hook = on_object_access;
+	has_mirrors = true;
 	next.shmem_request = shmem_request_hook;
 	shmem_request_hook = on_shmem_request;
 	next.shmem_startup = shmem_startup_hook;

@@ -85,7 +85,17 @@ LANGUAGE C STRICT VOLATILE ROWS 10;
 COMMENT ON FUNCTION htable_incomplete_commits() IS
   'lists the transactions that may be only partly written to HBase';
 
-CREATE VIEW htable_incomplete_commits AS SELECT * FROM htable_incomplete_commits();
+CREATE FUNCTION htable_commit_attempts(id bigint, OUT attempts integer, OUT last_error text)
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT STABLE;
+COMMENT ON FUNCTION htable_commit_attempts(bigint) IS
+  'counts the failed attempts to send a commit of exclusive tables; called by the view htable_incomplete_commits';
+
+CREATE VIEW htable_incomplete_commits AS
+SELECT id, "time", role, tables, local_rolled_back, obstacle,
+       pg_catalog.statement_timestamp() OPERATOR(pg_catalog.-) "time" AS age,
+       (htable_commit_attempts(id)).attempts, (htable_commit_attempts(id)).last_error
+FROM htable_incomplete_commits();
 GRANT SELECT ON htable_incomplete_commits TO PUBLIC;
 COMMENT ON VIEW htable_incomplete_commits IS
   'lists the transactions that may be only partly written to HBase';
@@ -500,6 +510,22 @@ COMMENT ON FUNCTION htable_refuse_change() IS 'keeps statements from changing ht
 
 CREATE TRIGGER htable_refuse_change BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON htable_redo
 EXECUTE FUNCTION htable_refuse_change();
+
+-- ANALYZE would leave dead rows in pg_statistic, whose removal cancels queries on standbys.
+ALTER TABLE htable_redo
+  ALTER id SET STATISTICS 0, ALTER committed_at SET STATISTICS 0, ALTER system_id SET STATISTICS 0,
+  ALTER database SET STATISTICS 0, ALTER role SET STATISTICS 0, ALTER piece SET STATISTICS 0,
+  ALTER unsent SET STATISTICS 0, ALTER max_cells SET STATISTICS 0, ALTER format SET STATISTICS 0,
+  ALTER has_local_changes SET STATISTICS 0, ALTER awaits_standby SET STATISTICS 0, ALTER keys SET STATISTICS 0,
+  ALTER items SET STATISTICS 0;
+
+-- The trigger only loads the library.  DROP EXTENSION has none, since it must work without the library's file.
+CREATE EVENT TRIGGER htable_load_before_drop ON ddl_command_start
+  WHEN TAG IN ('DROP SERVER', 'DROP FOREIGN DATA WRAPPER')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_load_before_drop ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_load_before_drop IS
+  'DROP SERVER first sends the committed rows that need a server of htable_fdw';
 
 --
 -- CREATE INDEX and UNIQUE on exclusive tables

@@ -127,6 +127,13 @@ compat_lock_is_held(const LOCKTAG *tag, LOCKMODE mode)
 #endif
 }
 
+/* PostgreSQL 16 merged the functions that check ownership. */
+#if PG_VERSION_NUM >= 160000
+#define compat_owns_database(database)	object_ownercheck(DatabaseRelationId, database, GetUserId())
+#else
+#define compat_owns_database(database)	pg_database_ownercheck(database, GetUserId())
+#endif
+
 /* PostgreSQL 18 added UNIQUE (... WITHOUT OVERLAPS). */
 #if PG_VERSION_NUM >= 180000
 #define compat_constraint_has_period(constraint) ((constraint)->without_overlaps)

@@ -9,6 +9,7 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_database.h"
 #include "miscadmin.h"
 
 /* Bytes at which a piece ends.  A replay records its progress after each piece. */
@@ -173,10 +174,11 @@ htable_redo_before_commit(void)
 	{
 		head->unsent = head->piece + 1;
 		store_piece();
-		running.sender = htable_redo_sender(head);
-		running.mark = htable_redo_prepare_mark(running.table, &running.entry);
+		running.sender = htable_redo_sender(head, palloc0_object(HtableRedoRest));
+		running.sender->rest->keys = &running.entry.keys;
+		running.mark = htable_redo_prepare_mark(running.table, &running.entry.tid);
 		(void) htable_redo_lock(head->id, true);
-		running.slot = htable_redo_claim_slot(head->id, &running.entry.keys, head->has_local_changes, false);
+		running.slot = htable_redo_claim_slot(head->id, &running.entry.keys, false);
 	}
 	table_close(running.table, NoLock);
 	MemoryContextSwitchTo(caller);
@@ -184,37 +186,42 @@ htable_redo_before_commit(void)
 
 /* ---- after the commit record ---- */
 
-/* Sends an item.  Returns NULL, or the reason for the failure. */
-static const char *
+static HtableRedoOutcome
 send_item(const StoredItem *stored)
 {
 	rc_bytes	bytes = htable_bytes_view(running.piece.data, stored->len);
+	HtableRedoOutcome outcome;
 	HtableRowStamper stamper;
 	rc_journal_item item;
 	rc_action	action;
 
 	if (!htable_temp_try_read(running.copy, stored->offset, (uint8 *) running.piece.data, stored->len) ||
 		!rc_journal_next_item(&bytes, &item))
-		return "a temporary file could not be read";
-	if (!htable_redo_send(running.sender, stored->connection, stored->table_name, &item))
-		return running.sender->error.message;
+	{
+		running.sender->error = (rc_error) {.message = "a temporary file could not be read"};
+		return HTABLE_REDO_STOPPED;
+	}
+	outcome = htable_redo_send(running.sender, stored->connection, stored->table_name, &item);
 	stamper = htable_stamp_table(stored->connection, stored->table_name, stored->nrows);
 	while ((stamper.stamps_rows || stored->moves) && rc_redo_next_action(&item.change, &running.sender->space, &action))
 		htable_stamp_row(&stamper, action.row, (action.tag & HTABLE_REDO_MOVES) != 0);
-	return NULL;
+	return outcome;
 }
 
-/* Leaves the items from this position on to a replay. */
+/* Leaves the items from this position on to a replay.  If all have been tried, only the refused rows are left. */
 static void
-abandon(int first, const char *reason)
+abandon(int first, const char *reason, bool has_tried_all)
 {
 	const StoredItem *failed = list_nth(running.items, first);
+	const HtableRedoKeys *keys = has_tried_all ? htable_redo_rest_keys(running.sender->rest) : NULL;
 	char		message[] = "the transaction has committed, but is not yet completely written to HBase";
 	char		detail[HTABLE_LOG_LINE];
 	ListCell   *lc;
 
-	htable_redo_mark(running.mark, running.entry.head.unsent - failed->piece);
+	htable_redo_mark(running.mark, running.entry.head.unsent - failed->piece, keys);
+	htable_redo_record_failure(running.entry.head.id, ERRCODE_FDW_ERROR, reason, keys);
 	running.slot->is_abandoned = true;
+	(void) htable_redo_start_worker(MyDatabaseId);
 	/* Statements that have read the old rows must read them again, and thereby replay the entry. */
 	for_each_from(lc, running.items, first)
 	{
@@ -223,25 +230,54 @@ abandon(int first, const char *reason)
 		htable_stamp_unknown_rows(stored->connection, stored->table_name, stored->moves);
 	}
 	htable_commit_report_set_all(HTABLE_ROW_UNKNOWN);
-	snprintf(detail, sizeof(detail), "The next statement that uses its rows will finish commit %lld. "
-			 "Writing has stopped at table \"%s\": %s.", (long long) running.entry.head.id, failed->table_name, reason);
+	snprintf(detail, sizeof(detail), "Commit %lld is retried automatically. %s table \"%s\": %s.",
+			 (long long) running.entry.head.id,
+			 has_tried_all ? "All rows are written, except those that HBase refuses, as in" : "Writing has stopped at",
+			 failed->table_name, reason);
 	htable_host_log(WARNING, 0, message, detail);
+}
+
+/*
+ * Releases the lock by which PostgreSQL orders notifications, since the commit record is written.  Returns whether
+ * the transaction had it, which nothing shows before.
+ */
+static bool
+release_notify_lock(void)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, InvalidOid, 0);
+	return compat_lock_is_held(&tag, AccessExclusiveLock) && LockRelease(&tag, AccessExclusiveLock, false);
 }
 
 static void
 send_entry(void)
 {
-	const char *failure = htable_commit_record_is_durable() ? NULL : "no synchronous standby has confirmed the commit";
-	int			sent = 0;
+	HtableRedoOutcome outcome = HTABLE_REDO_SENT;
+	rc_error	why = {.message = "no synchronous standby has confirmed the commit"};
+	int			first_failed = -1;
 
+	/* A busy listener can get a notification at once.  Its queries wait for the rows, as after a local change. */
+	running.slot->has_local_changes = release_notify_lock() || running.entry.head.has_local_changes;
+	if (!htable_commit_record_is_durable())
+	{
+		abandon(0, why.message, false);
+		return;
+	}
 	htable_host_is_after_commit = true;
-	while (failure == NULL && sent < list_length(running.items))
-		sent += (failure = send_item(list_nth(running.items, sent))) == NULL;
-	if (failure != NULL)
-		abandon(sent, failure);
+	for (int i = 0; i < list_length(running.items) && outcome != HTABLE_REDO_STOPPED; i++)
+	{
+		outcome = send_item(list_nth(running.items, i));
+		if (outcome == HTABLE_REDO_SENT || first_failed >= 0)
+			continue;
+		first_failed = i;
+		why = running.sender->error;
+	}
+	if (first_failed >= 0)
+		abandon(first_failed, why.message, outcome != HTABLE_REDO_STOPPED);
 	else
 	{
-		htable_redo_mark(running.mark, 0);
+		htable_redo_mark_sent(running.mark);
 		htable_redo_free_slot(running.entry.head.id);
 		htable_indexes_remove_obsolete();
 	}

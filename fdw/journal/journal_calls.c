@@ -23,9 +23,12 @@
 #include "utils/tuplestore.h"
 
 PG_FUNCTION_INFO_V1(htable_incomplete_commits);
+PG_FUNCTION_INFO_V1(htable_commit_attempts);
 PG_FUNCTION_INFO_V1(htable_commit_rows);
 PG_FUNCTION_INFO_V1(htable_commit_finish);
 PG_FUNCTION_INFO_V1(htable_commit_forget);
+
+#define COPIED_DATA_DIRECTORY	"The data directory has been copied or restored since the entry was written."
 
 /* The columns of one foreign table that the current role may see. */
 typedef struct VisibleColumns
@@ -51,7 +54,7 @@ why_commit_cannot_be_finished(const HtableIncompleteCommit *kept)
 			"The entry is damaged.";
 	if (kept->entry.database != MyDatabaseId)
 		return "Its database has been dropped.";
-	return kept->is_copy ? "The data directory has been copied or restored since the entry was written." : NULL;
+	return kept->is_copy ? COPIED_DATA_DIRECTORY : NULL;
 }
 
 /* Is the entry shown in this database?  One whose database is gone, or whose header is unreadable, shows in all. */
@@ -128,7 +131,8 @@ emit_redo_entry(const ReturnSetInfo *result, const HtableRedoEntry *entry)
 	const HtableRedoHead *head = &entry->head;
 	const HtableRedoSlot *slot = htable_redo_shared() != NULL ? htable_redo_find_slot(head->id) : NULL;
 	const char *role = GetUserNameFromId(head->role, true);
-	const char *obstacle = htable_redo_obstacle(head);
+	const char *obstacle = htable_redo_obstacle(head) != NULL ? htable_redo_obstacle(head) :
+		htable_redo_is_inherited(head) ? COPIED_DATA_DIRECTORY : NULL;
 	bool		nulls[6] = {[2] = role == NULL,[5] = obstacle == NULL};
 
 	if (!htable_session_may_see(head->role) || (slot != NULL ? !slot->is_abandoned : !htable_redo_is_unsent(head->id)))
@@ -164,6 +168,26 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 		emit_redo_entry((ReturnSetInfo *) fcinfo->resultinfo, lfirst(lc));
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	return (Datum) 0;
+}
+
+/* A function of its own, since sessions of 1.6 could not fill further columns of htable_incomplete_commits(). */
+Datum
+htable_commit_attempts(PG_FUNCTION_ARGS)
+{
+	Relation	table = htable_redo_open(AccessShareLock);
+	const HtableRedoEntry *entry = htable_redo_find(table, PG_GETARG_INT64(0));
+	HtableRedoFailures failures;
+	TupleDesc	columns;
+
+	if (table != NULL)
+		table_close(table, AccessShareLock);
+	if (entry == NULL || !htable_session_may_see(entry->head.role) || htable_redo_shared() == NULL)
+		PG_RETURN_NULL();
+	failures = htable_redo_failures(entry->head.id);
+	(void) get_call_result_type(fcinfo, NULL, &columns);
+	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(columns), (Datum[]) {
+		Int32GetDatum(failures.count), CStringGetTextDatum(htable_host_text(failures.last_error))
+	}, (bool[]) {false, failures.count == 0}));
 }
 
 /* ---- rows ---- */
@@ -281,11 +305,13 @@ emit_journal_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 
 /* Shows a stored action as a row of the journal.  Delete markers of columns appear as cells without a value. */
 static HtableJournalRow *
-row_of_action(const rc_journal_item *item, const rc_action *action, uint8 *progress)
+row_of_action(const rc_journal_item *item, const rc_action *action, bool is_unsent)
 {
 	HtableJournalRow *row = palloc_object(HtableJournalRow);
 	StringInfo	cells = makeStringInfo();
+	uint8	   *progress = palloc_object(uint8);
 
+	*progress = is_unsent ? RC_JOURNAL_UNKNOWN : RC_JOURNAL_WRITTEN;
 	*row = (HtableJournalRow) {.item = *item,.progress = progress,.outcome = *progress};
 	row->item.relation = (Oid) action->tag;
 	row->item.key = action->row;
@@ -308,14 +334,14 @@ row_of_action(const rc_journal_item *item, const rc_action *action, uint8 *progr
 static void
 emit_redo_rows(FunctionCallInfo fcinfo, const HtableRedoEntry *entry)
 {
-	const rc_redo_space *space = &htable_redo_sender(&entry->head)->space;
+	const rc_redo_space *space = &htable_redo_sender(&entry->head, NULL)->space;
 	Relation	table = htable_redo_open(AccessShareLock);
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece",
 																	   ALLOCSET_DEFAULT_SIZES));
 
 	for (int piece = 0; piece <= entry->head.piece; piece++)
 	{
-		uint8		progress = piece + entry->head.unsent > entry->head.piece ? RC_JOURNAL_UNKNOWN : RC_JOURNAL_WRITTEN;
+		bool		is_unsent = piece + entry->head.unsent > entry->head.piece;
 		List	   *rows = NIL;
 		rc_journal_item item;
 		rc_action	action;
@@ -323,7 +349,8 @@ emit_redo_rows(FunctionCallInfo fcinfo, const HtableRedoEntry *entry)
 		for (rc_bytes items = htable_redo_read_piece(table, entry, piece); rc_journal_next_item(&items, &item);)
 		{
 			while (rc_redo_next_action(&item.change, space, &action))
-				rows = lappend(rows, row_of_action(&item, &action, &progress));
+				rows = lappend(rows, row_of_action(&item, &action, is_unsent &&
+												   htable_redo_keys_include(&entry->keys, item.table, action.row)));
 		}
 		emit_journal_rows(fcinfo, rows, false);
 		MemoryContextReset(CurrentMemoryContext);
@@ -469,7 +496,11 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	if (find_redo_entry(PG_GETARG_INT64(0), "finish") != NULL)
 	{
-		htable_redo_replay(PG_GETARG_INT64(0), superuser());
+		HtableRedoReplay replay = {PG_GETARG_INT64(0), superuser()};
+
+		htable_redo_replay(&replay);
+		if (replay.error != NULL)
+			ReThrowError(replay.error);
 		return (Datum) 0;
 	}
 	kept = read_entry_checking_privileges(PG_GETARG_INT64(0), false);

@@ -1,11 +1,10 @@
 /*
  * finisher.c
- *		Background workers that finish an incomplete commit in its own database, for a session that waits.
+ *		Background workers that finish an incomplete commit in its own database.
  */
 #include "redo.h"
 
 #include "access/xact.h"
-#include "postmaster/bgworker.h"
 #include "tcop/tcopprot.h"
 
 int64
@@ -26,21 +25,29 @@ htable_finisher_begin(Datum database)
 }
 
 bool
-htable_run_finisher(const char *function, Oid database, int64 id)
+htable_start_finisher(const char *function, Oid database, int64 id, BackgroundWorkerHandle **handle)
 {
 	BackgroundWorker worker = {
-		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+		.bgw_name = HTABLE_FINISHER_NAME,.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
 		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,
-		.bgw_library_name = "htable_fdw",.bgw_main_arg = ObjectIdGetDatum(database),.bgw_notify_pid = MyProcPid
+		.bgw_library_name = "htable_fdw",.bgw_main_arg = ObjectIdGetDatum(database),
+		.bgw_notify_pid = handle != NULL ? MyProcPid : 0
 	};
+
+	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
+	memcpy(worker.bgw_extra, &id, sizeof(id));
+	return RegisterDynamicBackgroundWorker(&worker, handle);
+}
+
+bool
+htable_run_finisher(const char *function, Oid database, int64 id)
+{
 	BackgroundWorkerHandle *handle = NULL;
 	/* A worker may start one for another task, so each task has its own lock. */
 	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_FINISHER, InvalidOid, id);
 
-	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
-	memcpy(worker.bgw_extra, &id, sizeof(id));
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
-	if (RegisterDynamicBackgroundWorker(&worker, &handle))
+	if (htable_start_finisher(function, database, id, &handle))
 		(void) WaitForBackgroundWorkerShutdown(handle);
 	LockRelease(&tag, ExclusiveLock, false);
 	return handle != NULL;

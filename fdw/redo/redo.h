@@ -5,7 +5,10 @@
  * Such a COMMIT stores its mutations, commits, and then sends them (fdw/commit/commit_redo.c).  So PostgreSQL alone
  * decides, and replicates its decision.  The mutations have their final timestamps and no conditions, so anybody can
  * send them again without a lookup or a row lock.  A COMMIT that is not completely sent has its key ranges in shared
- * memory, and a statement that touches them sends the rest first ("replay").
+ * memory.  A background worker sends the rest ("replay"), and so does a statement that touches these ranges.
+ *
+ * A replay sends only the rows within the entry's ranges, and narrows them to the rows that it could not write.  So
+ * a row is never sent again once other transactions can change it.
  *
  * A COMMIT's entry has its transaction ID, and one or more table rows ("pieces").  A piece is a sequence of
  * rc_journal_items, whose field `change` has actions on one HBase table, and `replaced` the name of the HBase user.
@@ -19,6 +22,7 @@
 #include "regionclient/journal_format.h"
 
 #include "access/generic_xlog.h"
+#include "postmaster/bgworker.h"
 
 /* ---- local_wal.c ---- */
 
@@ -33,7 +37,12 @@ extern bool htable_commit_record_is_durable(void);
 
 /* ---- finisher.c ---- */
 
-/* Runs a background worker for a commit of a database, and waits for it.  Returns false if none is free. */
+#define HTABLE_FINISHER_NAME	"htable_fdw finisher"
+
+/* Starts a background worker in a database, or returns false if none is free.  Without `handle` it raises no error. */
+extern bool htable_start_finisher(const char *function, Oid database, int64 id, BackgroundWorkerHandle **handle);
+
+/* Likewise for one commit, and waits for the worker to exit. */
 extern bool htable_run_finisher(const char *function, Oid database, int64 id);
 extern void htable_raise_finisher_failure(Oid database, int64 id, bool has_run) pg_attribute_noreturn();
 
@@ -59,14 +68,43 @@ typedef struct HtableRedoKeys
 	}			ranges[HTABLE_REDO_RANGES];
 } HtableRedoKeys;
 
+/* Collects the rows of an entry that are still unwritten after an attempt to send it. */
+typedef struct HtableRedoRest
+{
+	const HtableRedoKeys *keys; /* The entry's ranges before the attempt. */
+	int64		nrows;
+	HtableRedoKeys exact;		/* A range for each row, up to the number of ranges that the entry has room for. */
+	HtableRedoKeys wide;		/* The ranges of `keys` that have such rows. */
+} HtableRedoRest;
+
+/* Sessions of release 1.6 share this struct and HtableRedoShared, so their layout must not change. */
 typedef struct HtableRedoSlot
 {
 	pg_atomic_uint64 id;
 	Oid			database;
-	bool		has_local_changes;
+	bool		has_local_changes;	/* Readers wait for the session that is sending. */
 	bool		is_abandoned;	/* The session that committed no longer sends. */
-	HtableRedoKeys keys;
+	HtableRedoKeys keys;		/* Without ranges if the entry is older than the data directory. */
 } HtableRedoSlot;
+
+/* Returns the ID of a slot's entry, or 0 if it has none. */
+static inline int64
+htable_redo_slot_id(const HtableRedoSlot *slot)
+{
+	int64		id = pg_atomic_read_u64(unconstify(pg_atomic_uint64 *, &slot->id));
+
+	pg_read_barrier();
+	return id >= FirstNormalTransactionId ? id : 0;
+}
+
+/* The failed attempts to send an entry since the server started. */
+typedef struct HtableRedoFailures
+{
+	int64		id;
+	int			count;
+	int			sqlstate;
+	char		last_error[512];	/* In any encoding. */
+} HtableRedoFailures;
 
 /* Number of databases whose state is kept.  One that loses its place is searched again. */
 #define HTABLE_REDO_DATABASES	1021
@@ -87,13 +125,30 @@ extern HtableRedoShared *htable_redo_shared(void);
 extern void htable_redo_add_key(HtableRedoKeys *keys, rc_bytes table, rc_bytes key, bool extends);
 extern bool htable_redo_keys_overlap(const HtableRedoKeys *keys, const rc_read *read);
 
-/* Gives a COMMIT of this database a slot, or raises 53400.  The next two functions raise no error. */
-extern HtableRedoSlot *htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool has_local_changes,
-											  bool is_abandoned);
+/* May the keys include this row or, with an empty key, any row of the table? */
+extern bool htable_redo_keys_include(const HtableRedoKeys *keys, rc_bytes table, rc_bytes key);
+
+/* Adds a row to the rest, or returns false if an earlier attempt has written it.  Raises no error. */
+extern bool htable_redo_rest_add(HtableRedoRest *rest, rc_bytes table, rc_bytes key);
+extern const HtableRedoKeys *htable_redo_rest_keys(HtableRedoRest *rest);
+
+/*
+ * Gives a COMMIT of this database a slot, with has_local_changes set, or raises 53400.  The next five functions raise
+ * no error.
+ */
+extern HtableRedoSlot *htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned);
 extern HtableRedoSlot *htable_redo_find_slot(int64 id);
 extern void htable_redo_free_slot(int64 id);
 
+/* Like htable_redo_keys_overlap, for ranges that another session may be narrowing. */
+extern bool htable_redo_slot_overlaps(const HtableRedoSlot *slot, const rc_read *read);
+
+/* Counts a failed attempt.  The holder of the entry's lock may pass narrower keys, once it has stored them. */
+extern void htable_redo_record_failure(int64 id, int sqlstate, const char *error, const HtableRedoKeys *keys);
+extern HtableRedoFailures htable_redo_failures(int64 id);
+
 /* Whoever sends an entry holds its lock.  IDs below FirstNormalTransactionId lock other tasks. */
+#define HTABLE_REDO_WORKER_LOCK		0
 #define HTABLE_REDO_SEARCH_LOCK		1
 #define HTABLE_REDO_CLEANUP_LOCK	2
 extern bool htable_redo_lock(int64 id, bool waits);
@@ -126,7 +181,7 @@ typedef struct HtableRedoEntry
 	ItemPointerData tid;		/* Of the last piece. */
 } HtableRedoEntry;
 
-/* A prepared change of `unsent`, with the page pinned. */
+/* A prepared change of a tuple in place, with the page pinned. */
 typedef struct HtableRedoMark
 {
 	Buffer		buffer;
@@ -146,16 +201,22 @@ extern bool htable_redo_is_unsent(int64 id);
 
 /* Returns an entry, which may have been sent, or NULL.  `table` may be NULL, too. */
 extern HtableRedoEntry *htable_redo_find(Relation table, int64 id);
+
+/* Returns the items of a piece, or no bytes if the entry has been removed. */
 extern rc_bytes htable_redo_read_piece(Relation table, const HtableRedoEntry *entry, int piece);
 
 /* Returns why this database must not send the entry, or NULL. */
 extern const char *htable_redo_obstacle(const HtableRedoHead *head);
 
-/* Records progress, regardless of the current transaction.  htable_redo_mark raises no error. */
-extern HtableRedoMark htable_redo_prepare_mark(Relation table, const HtableRedoEntry *entry);
-extern void htable_redo_mark(HtableRedoMark mark, int unsent);
+/*
+ * Record progress, regardless of the current transaction.  `keys` may be NULL.  htable_redo_mark_sent also removes a
+ * small entry.  Only the preparation can raise an error.
+ */
+extern HtableRedoMark htable_redo_prepare_mark(Relation table, const ItemPointerData *tid);
+extern void htable_redo_mark(HtableRedoMark mark, int unsent, const HtableRedoKeys *keys);
+extern void htable_redo_mark_sent(HtableRedoMark mark);
 
-/* Deletes the entries that have been sent, if they are enough to be worth it. */
+/* Removes the other entries that have been sent, if they are enough to be worth it. */
 extern void htable_redo_clean_up(Relation table);
 
 /* ---- redo_send.c ---- */
@@ -165,8 +226,18 @@ typedef struct HtableRedoSender
 	rc_redo_space space;
 	rc_writer  *writer;
 	int64		heard_at;		/* Time of the last progress, by the connection's clock. */
-	rc_error	error;			/* Why sending has stopped. */
+	rc_error	error;			/* Why the last unwritten row has failed. */
+	HtableRedoRest *rest;
+	bool		is_replay;		/* Rows outside rest->keys have been written. */
+	bool		isolates;		/* Each row succeeds or fails by itself. */
 } HtableRedoSender;
+
+typedef enum HtableRedoOutcome
+{
+	HTABLE_REDO_SENT,
+	HTABLE_REDO_REFUSED,		/* HBase has refused some rows, and written all others. */
+	HTABLE_REDO_STOPPED			/* The table is unavailable, or the wait was canceled. */
+} HtableRedoOutcome;
 
 /* An action's tag has the foreign table's OID, a bit for a change of the row key, and htable_privilege_for_change. */
 #define HTABLE_REDO_MOVES			(UINT64CONST(1) << 32)
@@ -176,13 +247,51 @@ typedef struct HtableRedoSender
 extern uint32 htable_journal_cluster_checksum(const HtableConnection *connection);
 
 /* Makes a sender for an entry, which ends with the current memory context. */
-extern HtableRedoSender *htable_redo_sender(const HtableRedoHead *head);
+extern HtableRedoSender *htable_redo_sender(const HtableRedoHead *head, HtableRedoRest *rest);
 
-/* Writes an item's actions, or returns false.  While interrupts are held it raises no error. */
-extern bool htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
-							 const rc_journal_item *item);
+/* Writes an item's rows, and adds those that fail to the rest.  While interrupts are held it raises no error. */
+extern HtableRedoOutcome htable_redo_send(HtableRedoSender *sender, HtableConnection *connection,
+										  const char *table_name, const rc_journal_item *item);
+
+/* Adds an item's rows to the rest without sending them.  Returns false if all have been written before. */
+extern bool htable_redo_postpone(HtableRedoSender *sender, const rc_journal_item *item);
+
+/* ---- redo_search.c ---- */
+
+/* Gives slots to the entries from before the last start or promotion.  Without `waits`, yields to another search. */
+extern void htable_redo_search(bool waits);
+extern void htable_redo_search_own_database(void);
+
+/* Was the entry committed before this data directory was restored or copied?  Only an operator sends such an entry. */
+extern bool htable_redo_is_inherited(const HtableRedoHead *head);
 
 /* ---- redo_replay.c ---- */
+
+typedef struct HtableRedoReplay
+{
+	int64		id;
+	bool		as_caller;		/* The current role stands in for a writer who is gone. */
+	rc_bytes	needed;			/* The HBase table that a statement waits for; may be empty. */
+	List	   *unavailable;	/* Tables that have failed in this replay or earlier ones, and are not tried again. */
+	ErrorData  *error;			/* Output: why rows are still unwritten, or NULL. */
+} HtableRedoReplay;
+
+/* Sends as much as possible of an entry of this database. */
+extern void htable_redo_replay(HtableRedoReplay *replay);
+
+/* Gives up the rest of an entry.  Returns false if it has been sent. */
+extern bool htable_redo_forget(int64 id);
+
+/* Error context callback for the work on an entry, whose ID is at `arg`. */
+extern void htable_redo_error_context(void *arg);
+
+/* Returns an error's message and detail as one text. */
+extern char *htable_redo_error_text(const ErrorData *error);
+
+/* ---- redo_wait.c ---- */
+
+/* Makes HBase show the rows of a slot's entry that a read needs, or all of them if `read` is NULL. */
+extern void htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read);
 
 /*
  * Makes HBase show all committed rows that a read may need, as far as the local snapshot requires.  Must precede each
@@ -193,10 +302,22 @@ extern void htable_redo_before_read(const rc_read *read);
 /* Likewise before a write without a read, of one row or, with an empty key, of the whole table. */
 extern void htable_redo_before_write(const char *table_name, rc_bytes key);
 
-/* Sends the rest of an entry of this database.  With as_caller, the current role stands in for a writer who is gone. */
-extern void htable_redo_replay(int64 id, bool as_caller);
+/* ---- redo_worker.c ---- */
 
-/* Gives up the rest of an entry.  Returns false if it has been sent. */
-extern bool htable_redo_forget(int64 id);
+/* Starts a database's worker, or returns false if none is free.  Raises no error. */
+extern bool htable_redo_start_worker(Oid database);
+extern bool htable_redo_has_worker(Oid database);
+
+/* Sees to it that abandoned entries have workers.  Each transaction calls it before it commits. */
+extern void htable_redo_ensure_workers(void);
+
+/* In a worker, applies a reload, and exits if a command waits for the database to be unused. */
+extern void htable_redo_worker_poll(void);
+
+/* ---- redo_drop.c ---- */
+
+/* These send the entries that a DROP would strand, or raise 55006. */
+extern void htable_redo_before_drop(Oid class);
+extern void htable_redo_before_drop_database(const char *name);
 
 #endif							/* HTABLE_REDO_H */

@@ -39,13 +39,14 @@ htable_journal_cluster_checksum(const HtableConnection *connection)
 }
 
 HtableRedoSender *
-htable_redo_sender(const HtableRedoHead *head)
+htable_redo_sender(const HtableRedoHead *head, HtableRedoRest *rest)
 {
 	HtableRedoSender *sender = palloc0_object(HtableRedoSender);
 
 	sender->space = (rc_redo_space) {
 		palloc_array(rc_mutation, head->max_cells), palloc_array(rc_cell, head->max_cells), head->max_cells
 	};
+	sender->rest = rest;
 	htable_at_reset(CurrentMemoryContext, close_writer, sender);
 	return sender;
 }
@@ -67,6 +68,7 @@ must_repeat_call(HtableRedoSender *sender, HtableConnection *connection, rc_stat
 	if (status != RC_INTERRUPTED)
 		return false;
 	CHECK_FOR_INTERRUPTS();
+	htable_redo_worker_poll();
 	rc_writer_get_stats(sender->writer, &stats);
 	if (stats.applied > *applied)
 		sender->heard_at = htable_session_now(connection);
@@ -77,17 +79,28 @@ must_repeat_call(HtableRedoSender *sender, HtableConnection *connection, rc_stat
 	return false;
 }
 
+/* Can HBase give this error for some rows of a table, while it writes others? */
+static bool
+is_refusal(const rc_error *error)
+{
+	return error->status == RC_SERVER_FINAL || error->status == RC_SERVER_IO || error->status == RC_FAMILY_MISSING ||
+		error->status == RC_ACCESS_DENIED || error->status == RC_QUOTA || error->status == RC_LOG_NEEDED;
+}
+
 /* Takes the results of the actions that were not applied, and returns the worst outcome so far. */
 static rc_outcome
-take_results(HtableRedoSender *sender, rc_outcome worst)
+take_results(HtableRedoSender *sender, rc_bytes table, rc_outcome worst)
 {
 	const rc_result *result;
 
 	while (worst != RC_FAILED && (result = rc_writer_next(sender->writer)) != NULL)
 	{
-		worst = result->outcome == RC_FAILED ? RC_FAILED : RC_UNKNOWN;
 		if (result->error != NULL)
 			sender->error = *result->error;
+		if (sender->isolates && result->error != NULL && is_refusal(result->error))
+			(void) htable_redo_rest_add(sender->rest, table, result->row);
+		else
+			worst = result->outcome == RC_FAILED ? RC_FAILED : RC_UNKNOWN;
 	}
 	return worst;
 }
@@ -95,7 +108,7 @@ take_results(HtableRedoSender *sender, rc_outcome worst)
 static rc_outcome
 send_once(HtableRedoSender *sender, HtableConnection *connection, const rc_journal_item *item)
 {
-	bool		joins = !rc_bytes_equal(item->key, item->last_key) &&
+	bool		joins = !sender->isolates && !rc_bytes_equal(item->key, item->last_key) &&
 		rc_writer_endpoint(sender->writer) != RC_ENDPOINT_ABSENT;
 	rc_outcome	worst = RC_APPLIED;
 	uint64		applied = 0;
@@ -107,22 +120,26 @@ send_once(HtableRedoSender *sender, HtableConnection *connection, const rc_journ
 
 		if (!rc_redo_next_action(&rest, &sender->space, &action))
 			return fail(sender, RC_INVALID, "a stored mutation is damaged");
+		if (sender->is_replay && !htable_redo_keys_include(sender->rest->keys, item->table, action.row))
+			continue;
+		action.isolated = sender->isolates;
 		action.joining = joins ? RC_JOIN_ATOMICALLY : RC_JOIN_NEVER;
 		do
 			status = rc_writer_add(sender->writer, &action, &sender->error);
 		while (must_repeat_call(sender, connection, status, &applied));
-		if ((worst = take_results(sender, worst)) == RC_FAILED || status != RC_OK)
+		if ((worst = take_results(sender, item->table, worst)) == RC_FAILED || status != RC_OK)
 			return RC_FAILED;
 	}
 	do
 		status = rc_writer_flush(sender->writer, &sender->error);
 	while (must_repeat_call(sender, connection, status, &applied));
-	return status != RC_OK ? RC_FAILED : take_results(sender, worst);
+	return status != RC_OK ? RC_FAILED : take_results(sender, item->table, worst);
 }
 
-bool
-htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
-				 const rc_journal_item *item)
+/* Sends an item, and again while responses are lost.  Returns false if that fails. */
+static bool
+send_until_answered(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
+					const rc_journal_item *item)
 {
 	rc_writer_config config = {.durability = item->durability};
 	int64		began = sender->heard_at = htable_session_now(connection);
@@ -150,4 +167,33 @@ htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const c
 		htable_host_pause(htable_session_host(connection), began + spent + Min(MIN_PAUSE_MS + spent, MAX_PAUSE_MS));
 	}
 	return false;
+}
+
+bool
+htable_redo_postpone(HtableRedoSender *sender, const rc_journal_item *item)
+{
+	bool		has_rows = false;
+	rc_action	action;
+
+	for (rc_bytes rest = item->change; rc_redo_next_action(&rest, &sender->space, &action);)
+		has_rows |= htable_redo_rest_add(sender->rest, item->table, action.row);
+	return has_rows;
+}
+
+HtableRedoOutcome
+htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
+				 const rc_journal_item *item)
+{
+	int64		unwritten = sender->rest->nrows;
+	bool		is_answered = send_until_answered(sender, connection, table_name, item);
+
+	/* One refused row can fail all others of its region. */
+	sender->isolates = !is_answered && is_refusal(&sender->error);
+	if (sender->isolates)
+		is_answered = send_until_answered(sender, connection, table_name, item);
+	sender->isolates = false;
+	if (is_answered)
+		return sender->rest->nrows == unwritten ? HTABLE_REDO_SENT : HTABLE_REDO_REFUSED;
+	(void) htable_redo_postpone(sender, item);
+	return HTABLE_REDO_STOPPED;
 }

@@ -3,21 +3,30 @@
  *		Shows all sessions the key ranges of the COMMITs that are not completely sent.
  *
  * A slot is filled before its ID is set, and read without a lock.  A reader can see torn ranges only if the COMMIT
- * whose ID it has read has been sent meanwhile.  As with table locks, only the name identifies an HBase table.
+ * whose ID it has read has been sent meanwhile, or if they are being narrowed, which a counter reveals.  As with table
+ * locks, only the name identifies an HBase table.
  */
 #include "redo.h"
 
 #include "common/hashfn.h"
 #include "miscadmin.h"
 
-/* Each session may be sending.  No COMMIT passes its lookup while HBase is away, so about as many can stay unsent. */
+/* Each session may be sending.  Tables with abandoned entries get only the first half, so they stop no other table. */
 #define MAX_SLOTS	(2 * MaxBackends + 100)
 
 /* IDs of a slot without a COMMIT. */
 #define SLOT_IS_FREE	0
 #define SLOT_IS_CLAIMED	1
 
+/* The part of a slot that release 1.6 lacks. */
+typedef struct SlotStatus
+{
+	pg_atomic_uint32 narrowings;	/* Incremented before and after each change of the slot's keys. */
+	HtableRedoFailures failures;
+} SlotStatus;
+
 static HtableRedoShared *shared = NULL;
+static SlotStatus *statuses = NULL;
 
 /* ---- key ranges ---- */
 
@@ -78,17 +87,59 @@ range_overlaps(const struct HtableRedoRange *range, const rc_read *read)
 	return false;
 }
 
-bool
-htable_redo_keys_overlap(const HtableRedoKeys *keys, const rc_read *read)
+/* Returns the first range that overlaps, or keys->nranges if only the table's bit does, or else -1. */
+static int
+find_overlap(const HtableRedoKeys *keys, const rc_read *read)
 {
 	uint32		hash = hash_bytes(read->table.data, (int) read->table.len);
 
 	for (int i = 0; i < keys->nranges; i++)
 	{
 		if (keys->ranges[i].table == hash && range_overlaps(&keys->ranges[i], read))
-			return true;
+			return i;
 	}
-	return (keys->whole_tables[hash / 8 % sizeof(keys->whole_tables)] & 1 << hash % 8) != 0;
+	return (keys->whole_tables[hash / 8 % sizeof(keys->whole_tables)] & 1 << hash % 8) != 0 ? keys->nranges : -1;
+}
+
+static int
+find_key(const HtableRedoKeys *keys, rc_bytes table, rc_bytes key)
+{
+	return find_overlap(keys, &(rc_read) {.table = table,.ranges = &(rc_range) {key, key, true, true},.nranges = 1});
+}
+
+bool
+htable_redo_keys_overlap(const HtableRedoKeys *keys, const rc_read *read)
+{
+	return find_overlap(keys, read) >= 0;
+}
+
+bool
+htable_redo_keys_include(const HtableRedoKeys *keys, rc_bytes table, rc_bytes key)
+{
+	return find_key(keys, table, key) >= 0;
+}
+
+bool
+htable_redo_rest_add(HtableRedoRest *rest, rc_bytes table, rc_bytes key)
+{
+	int			range = find_key(rest->keys, table, key);
+
+	if (range < 0)
+		return false;
+	if (range < rest->keys->nranges)
+		rest->wide.ranges[range] = rest->keys->ranges[range];
+	else
+		memcpy(rest->wide.whole_tables, rest->keys->whole_tables, sizeof(rest->wide.whole_tables));
+	if (rest->nrows++ < rest->keys->nranges)
+		htable_redo_add_key(&rest->exact, table, key, false);
+	return true;
+}
+
+const HtableRedoKeys *
+htable_redo_rest_keys(HtableRedoRest *rest)
+{
+	rest->wide.nranges = rest->keys->nranges;
+	return rest->nrows <= rest->keys->nranges ? &rest->exact : &rest->wide;
 }
 
 /* ---- slots ---- */
@@ -106,27 +157,58 @@ init_shared(void *memory)
 		pg_atomic_init_u64(&new->slots[i].id, SLOT_IS_FREE);
 }
 
+static void
+init_statuses(void *memory)
+{
+	SlotStatus *new = memset(memory, 0, sizeof(SlotStatus) * MAX_SLOTS);
+
+	for (int i = 0; i < MAX_SLOTS; i++)
+		pg_atomic_init_u32(&new[i].narrowings, 0);
+}
+
 HtableRedoShared *
 htable_redo_shared(void)
 {
-	if (unlikely(shared == NULL))
+	if (unlikely(statuses == NULL))
+		statuses = compat_shared_segment("htable_fdw_redo_status", sizeof(SlotStatus) * MAX_SLOTS, init_statuses);
+	if (unlikely(shared == NULL) && statuses != NULL)
 		shared = compat_shared_segment("htable_fdw_redo", sizeof(HtableRedoShared) + sizeof(HtableRedoSlot) * MAX_SLOTS,
 									   init_shared);
 	return shared;
 }
 
+/* Has one of these tables an abandoned entry? */
+static bool
+has_abandoned_table(const HtableRedoKeys *keys)
+{
+	for (const HtableRedoSlot *slot = shared->slots; slot < shared->slots + MAX_SLOTS; slot++)
+	{
+		for (int i = 0; slot->is_abandoned && i < slot->keys.nranges; i++)
+		{
+			for (int j = 0; j < keys->nranges; j++)
+			{
+				if (keys->ranges[j].table == slot->keys.ranges[i].table && htable_redo_slot_id(slot) != 0)
+					return true;
+			}
+		}
+	}
+	return false;
+}
+
 HtableRedoSlot *
-htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool has_local_changes, bool is_abandoned)
+htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned)
 {
 	for (uint32 i = 0; i < MAX_SLOTS; i++)
 	{
 		HtableRedoSlot *slot = &shared->slots[i];
 
+		if (i == MAX_SLOTS / 2 && !is_abandoned && has_abandoned_table(keys))
+			break;
 		(void) pg_atomic_compare_exchange_u32(&shared->nslots, &(uint32) {i}, i + 1);
 		if (!pg_atomic_compare_exchange_u64(&slot->id, &(uint64) {SLOT_IS_FREE}, SLOT_IS_CLAIMED))
 			continue;
 		slot->database = MyDatabaseId;
-		slot->has_local_changes = has_local_changes;
+		slot->has_local_changes = true;
 		slot->is_abandoned = is_abandoned;
 		slot->keys = *keys;
 		(void) pg_atomic_exchange_u64(&slot->id, id);
@@ -156,6 +238,47 @@ htable_redo_free_slot(int64 id)
 
 	if (slot != NULL)
 		(void) pg_atomic_compare_exchange_u64(&slot->id, &(uint64) {id}, SLOT_IS_FREE);
+}
+
+bool
+htable_redo_slot_overlaps(const HtableRedoSlot *slot, const rc_read *read)
+{
+	pg_atomic_uint32 *narrowings = &statuses[slot - shared->slots].narrowings;
+	uint32		before = pg_atomic_read_u32(narrowings);
+	bool		overlaps;
+
+	pg_read_barrier();
+	overlaps = htable_redo_keys_overlap(&slot->keys, read);
+	pg_read_barrier();
+	return overlaps || before % 2 != 0 || before != pg_atomic_read_u32(narrowings);
+}
+
+void
+htable_redo_record_failure(int64 id, int sqlstate, const char *error, const HtableRedoKeys *keys)
+{
+	HtableRedoFailures failures = {id, htable_redo_failures(id).count + 1, sqlstate};
+	HtableRedoSlot *slot = htable_redo_find_slot(id);
+	SlotStatus *status;
+
+	if (slot == NULL)
+		return;
+	status = &statuses[slot - shared->slots];
+	strlcpy(failures.last_error, error, sizeof(failures.last_error));
+	status->failures = failures;
+	if (keys == NULL || slot->keys.nranges == 0)
+		return;
+	(void) pg_atomic_add_fetch_u32(&status->narrowings, 1);
+	slot->keys = *keys;
+	(void) pg_atomic_add_fetch_u32(&status->narrowings, 1);
+}
+
+HtableRedoFailures
+htable_redo_failures(int64 id)
+{
+	const HtableRedoSlot *slot = htable_redo_find_slot(id);
+	const HtableRedoFailures *failures = slot != NULL ? &statuses[slot - shared->slots].failures : NULL;
+
+	return failures != NULL && failures->id == id ? *failures : (HtableRedoFailures) {id};
 }
 
 /* ---- locks ---- */

@@ -3,15 +3,20 @@
  *		Reads and writes the table htable_redo.
  *
  * No privileges are needed, and no trigger fires.  Scans use SnapshotSelf, which sees all committed rows and takes no
- * predicate locks.  Logical decoding skips the insertions, and the deletions have no replica identity to publish.
+ * predicate locks.  Logical decoding skips the insertions, and deletions have no replica identity to publish.
  *
  * Progress is written in place by a generic WAL record, since the writer may have committed or be read-only.
  * That record is not flushed: each later write to HBase flushes the WAL, and until then a replay changes nothing.
+ *
+ * No snapshot needs a sent entry.  So its tuples lose their xmin, as in heap_abort_speculative, and are dead at once:
+ * no open transaction keeps VACUUM from removing them, and that conflicts with no query on a standby.
  */
 #include "redo.h"
 
+#include "access/detoast.h"
 #include "access/genam.h"
 #include "access/heapam.h"
+#include "access/toast_internals.h"
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "miscadmin.h"
@@ -25,7 +30,11 @@
 #define COLUMN_KEYS		12
 #define COLUMN_ITEMS	13
 
-/* Amount of entries after which a COMMIT deletes the sent ones.  Each piece counts as at least 1 kB. */
+/* Attribute numbers of a TOAST table. */
+#define COLUMN_CHUNK_ID		1
+#define COLUMN_CHUNK_DATA	3
+
+/* Amount of entries after which a COMMIT removes the sent ones.  Each piece counts as at least 1 kB. */
 #define CLEANUP_KB		16
 
 #define HEAD_OF(tuple)	((const HtableRedoHead *) GETSTRUCT(tuple))
@@ -154,16 +163,60 @@ read_pieces(Relation table, int64 first, int64 last, bool only_unsent)
 	return pieces;
 }
 
+static bytea *
+stored_column(Relation table, HeapTuple tuple, AttrNumber column)
+{
+	bool		isnull;
+
+	return (bytea *) DatumGetPointer(heap_getattr(tuple, column, RelationGetDescr(table), &isnull));
+}
+
+/*
+ * Appends the TOAST chunks of a value to `bytes`, unless that is NULL, and returns their TIDs.  PostgreSQL's own
+ * function would raise an error if the entry is being removed.
+ */
+static List *
+read_chunks(const bytea *value, StringInfo bytes)
+{
+	struct varatt_external pointer;
+	Relation	toast;
+	Relation	index;
+	List	   *tids = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	chunk;
+
+	VARATT_EXTERNAL_GET_POINTER(pointer, value);
+	toast = table_open(pointer.va_toastrelid, AccessShareLock);
+	index = index_open(toast_get_valid_index(pointer.va_toastrelid, AccessShareLock), AccessShareLock);
+	ScanKeyInit(&key, COLUMN_CHUNK_ID, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(pointer.va_valueid));
+	scan = systable_beginscan_ordered(toast, index, SnapshotSelf, 1, &key);
+	while ((chunk = systable_getnext_ordered(scan, ForwardScanDirection)) != NULL)
+	{
+		const bytea *data = stored_column(toast, chunk, COLUMN_CHUNK_DATA);
+
+		tids = lappend(tids, memcpy(palloc_object(ItemPointerData), &chunk->t_self, sizeof(ItemPointerData)));
+		if (bytes != NULL)
+			appendBinaryStringInfo(bytes, VARDATA_ANY(data), (int) VARSIZE_ANY_EXHDR(data));
+	}
+	systable_endscan_ordered(scan);
+	index_close(index, AccessShareLock);
+	table_close(toast, AccessShareLock);
+	return tids;
+}
+
+/* The columns' storage modes exclude compression. */
 static rc_bytes
 bytes_of_column(Relation table, HeapTuple tuple, AttrNumber column)
 {
-	bool		isnull;
-	bytea	   *value;
+	bytea	   *value = stored_column(table, tuple, column);
+	StringInfo	bytes;
 
-	push_snapshot();
-	value = DatumGetByteaPP(heap_getattr(tuple, column, RelationGetDescr(table), &isnull));
-	PopActiveSnapshot();
-	return htable_bytes_view(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value));
+	if (!VARATT_IS_EXTERNAL(value))
+		return htable_bytes_view(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value));
+	(void) read_chunks(value, bytes = makeStringInfo());
+	return htable_bytes_view(bytes->data,
+							 bytes->len + VARHDRSZ == toast_raw_datum_size(PointerGetDatum(value)) ? bytes->len : 0);
 }
 
 static HtableRedoEntry *
@@ -265,55 +318,133 @@ htable_redo_read_piece(Relation table, const HtableRedoEntry *entry, int piece)
 /* ---- progress ---- */
 
 HtableRedoMark
-htable_redo_prepare_mark(Relation table, const HtableRedoEntry *entry)
+htable_redo_prepare_mark(Relation table, const ItemPointerData *tid)
 {
 	return (HtableRedoMark) {
-		ReadBuffer(table, ItemPointerGetBlockNumber(&entry->tid)), ItemPointerGetOffsetNumber(&entry->tid),
-		GenericXLogStart(table)
+		ReadBuffer(table, ItemPointerGetBlockNumber(tid)), ItemPointerGetOffsetNumber(tid), GenericXLogStart(table)
 	};
 }
 
-void
-htable_redo_mark(HtableRedoMark mark, int unsent)
+/* Returns the copy of the page to change.  wal_consistency_checking would compare its hint bits, except in an image. */
+static Page
+begin_change(HtableRedoMark mark, HeapTuple tuple)
 {
-	HeapTupleData tuple;
 	Page		page;
 
 	LockBuffer(mark.buffer, BUFFER_LOCK_EXCLUSIVE);
-	page = GenericXLogRegisterBuffer(mark.record, mark.buffer, 0);
-	tuple.t_data = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, mark.offset));
-	/* The processes of a parallel query share their locks, so two of them may replay one entry. */
-	((HtableRedoHead *) GETSTRUCT(&tuple))->unsent = Min(HEAD_OF(&tuple)->unsent, unsent);
+	page = GenericXLogRegisterBuffer(mark.record, mark.buffer,
+									 wal_consistency_checking[RM_GENERIC_ID] ? GENERIC_XLOG_FULL_IMAGE : 0);
+	tuple->t_data = (HeapTupleHeader) PageGetItem(page, PageGetItemId(page, mark.offset));
+	return page;
+}
+
+static void
+end_change(HtableRedoMark mark)
+{
 	/* The WAL writer flushes the record soon, so that standbys get it. */
 	XLogSetAsyncXactLSN(GenericXLogFinish(mark.record));
 	UnlockReleaseBuffer(mark.buffer);
 }
 
+/* Makes a tuple dead.  Returns false if the page is all-visible, since only the heap's own records can clear that. */
+static bool
+invalidate_xmin(Page page, HeapTupleHeader tuple)
+{
+	if (PageIsAllVisible(page))
+		return false;
+	HeapTupleHeaderSetXmin(tuple, InvalidTransactionId);
+	tuple->t_infomask = (tuple->t_infomask & ~HEAP_XMIN_COMMITTED) | HEAP_XMIN_INVALID;
+	return true;
+}
+
+void
+htable_redo_mark(HtableRedoMark mark, int unsent, const HtableRedoKeys *keys)
+{
+	HeapTupleData tuple;
+	HtableRedoHead *head;
+
+	(void) begin_change(mark, &tuple);
+	head = (HtableRedoHead *) GETSTRUCT(&tuple);
+	/* The processes of a parallel query share their locks, so two of them may replay one entry. */
+	head->unsent = Min(head->unsent, unsent);
+	/* The column `keys` follows the head without padding. */
+	if (keys != NULL)
+		memcpy(VARDATA_ANY(head + 1), keys, Min(VARSIZE_ANY_EXHDR(head + 1), sizeof(*keys)));
+	end_change(mark);
+}
+
+void
+htable_redo_mark_sent(HtableRedoMark mark)
+{
+	HeapTupleData tuple;
+	Page		page = begin_change(mark, &tuple);
+
+	((HtableRedoHead *) GETSTRUCT(&tuple))->unsent = 0;
+	if (HEAD_OF(&tuple)->piece == 0 && !HeapTupleHasExternal(&tuple))
+		(void) invalidate_xmin(page, tuple.t_data);
+	end_change(mark);
+}
+
+/* ---- removal ---- */
+
+static void
+remove_tuple(Relation table, ItemPointer tid)
+{
+	HtableRedoMark mark = htable_redo_prepare_mark(table, tid);
+	HeapTupleData tuple;
+	Page		page = begin_change(mark, &tuple);
+	bool		is_dead = invalidate_xmin(page, tuple.t_data);
+
+	end_change(mark);
+	if (is_dead)
+		return;
+	/* A deletion clears the page's flag for good, even if the transaction aborts. */
+	simple_heap_delete(table, tid);
+	remove_tuple(table, tid);
+}
+
+/* The chunks go last, since VACUUM FULL would fail on a piece that a crash has left without them. */
+static void
+remove_piece(Relation table, HeapTuple piece)
+{
+	const bytea *items = stored_column(table, piece, COLUMN_ITEMS);
+	Relation	toast = VARATT_IS_EXTERNAL(items) ? table_open(table->rd_rel->reltoastrelid, RowExclusiveLock) : NULL;
+	List	   *chunks = toast != NULL ? read_chunks(items, NULL) : NIL;
+	ListCell   *lc;
+
+	remove_tuple(table, &piece->t_self);
+	foreach(lc, chunks)
+		remove_tuple(toast, lfirst(lc));
+	list_free_deep(chunks);
+	if (toast != NULL)
+		table_close(toast, NoLock);
+}
+
+/* The scan also marks the index entries of dead tuples, so that the index reuses their room. */
 void
 htable_redo_clean_up(Relation table)
 {
-	/* Starting here avoids the deleted rows that VACUUM has not removed yet. */
-	static int64 from = 0;
 	const HtableRedoHead *sent = NULL;
-	int64		next;
+	List	   *pieces = NIL;
 	ListCell   *lc;
 
 	if (pg_atomic_read_u32(stored_kb()) < CLEANUP_KB || !htable_redo_lock(HTABLE_REDO_CLEANUP_LOCK, false))
 		return;
 	pg_atomic_write_u32(stored_kb(), 0);
 	push_snapshot();
-	next = oldest_running_id();
-	foreach(lc, read_pieces(table, from, PG_INT64_MAX, false))
+	foreach(lc, read_pieces(table, 0, PG_INT64_MAX, false))
 	{
-		HeapTuple	tuple = lfirst(lc);
+		const HtableRedoHead *head = HEAD_OF((HeapTuple) lfirst(lc));
 
-		if (HEAD_OF(tuple)->unsent == 0)
-			sent = HEAD_OF(tuple);
-		if (sent != NULL && is_same_entry(sent, HEAD_OF(tuple)))
-			simple_heap_delete(table, &tuple->t_self);
-		/* This transaction may still abort, so the next pass looks at its deletions again. */
-		next = Min(next, HEAD_OF(tuple)->id);
+		/* Whoever still holds the entry's lock may mark its tuple again. */
+		if (head->unsent == 0 && htable_redo_lock(head->id, false))
+			htable_redo_unlock((sent = head)->id);
+		/* An entry's last piece goes last, since only that shows the others to be sent. */
+		if (sent != NULL && is_same_entry(sent, head))
+			pieces = lcons(lfirst(lc), pieces);
 	}
+	foreach(lc, pieces)
+		remove_piece(table, lfirst(lc));
 	PopActiveSnapshot();
-	from = next;
+	htable_redo_unlock(HTABLE_REDO_CLEANUP_LOCK);
 }

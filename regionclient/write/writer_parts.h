@@ -98,6 +98,7 @@ struct write_action
 	bool		said_of_region;	/* the reported failure applies to the whole region */
 	bool		entered;		/* registered in the row table */
 	bool		conditional;
+	bool		isolated;
 	bool		filtered;		/* Its condition is a filter. */
 	bool		increments;		/* One of its mutations is an Increment. */
 	bool		too_old;		/* failed because the server lacks a required capability */
@@ -256,7 +257,7 @@ struct rc_writer
 static inline bool
 write_is_atomic(const write_action *action)
 {
-	return action->conditional || action->nmutations > 1;
+	return action->conditional || action->isolated || action->nmutations > 1;
 }
 
 /* A batch's contribution to write_target.load.  A Multi with a single action weighs only 1. */

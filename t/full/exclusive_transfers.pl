@@ -5,9 +5,12 @@
 # key, and in a local table.  They reconnect by themselves.  An audit locks all accounts, and compares their balances
 # with the bookings.  A reader looks for the bookings of the newest local rows.  Some crashes hit a large UPDATE.
 #
+# In the last part no statement uses a foreign table after a failure, and HBase's Java client waits for the rows.
+#
 #	HTABLE_TEST_CRASHES		restarts of PostgreSQL on a quiet cluster, three in four by a crash (68)
 #	HTABLE_TEST_FAILOVERS	promotions of a synchronous standby (10)
 #	TRANSFERS_EVENTS		events of the cluster without crashes, and as many with them (4)
+#	HTABLE_TEST_UNATTENDED	failures of the last part (30)
 use strict;
 use warnings;
 
@@ -19,12 +22,12 @@ use lib "$FindBin::RealBin/../lib";
 use HTableCluster;
 use HTableEvents qw(one_line);
 use HTableNode qw(eventually);
-use HTableTest;
+use HTableTest qw(now_ms);
 use HTableWorkers;
 use Test::More;
 use Time::HiRes qw(sleep);
 
-use constant { SESSIONS => 6, ACCOUNTS => 20, LARGE => 50_000 };
+use constant { SESSIONS => 6, ACCOUNTS => 20, LARGE => 50_000, BATCH => 100, PROMISED_S => 60 };
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my $cluster = HTableCluster->new;
@@ -141,13 +144,19 @@ cmp_ok(finished(), '>', 0, finished() . ' commits have finished themselves');
 
 # ---- failovers ----
 
-for my $round (1 .. $ENV{HTABLE_TEST_FAILOVERS} // 10)
+sub synchronous_standby
 {
-	my $standby = $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -h $pg->{home}",
-		shared_preload_libraries => '');
+	my @settings = @_;
+	my $standby = $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -h $pg->{home}", @settings);
 	$standby->start;
 	$pg->run(q{ALTER SYSTEM SET synchronous_standby_names = '*'}, 'SELECT pg_reload_conf()');
 	eventually(sub { $pg->value(q{SELECT sync_state = 'sync' FROM pg_stat_replication}) }) or die "no standby\n";
+	return $standby;
+}
+
+for my $round (1 .. $ENV{HTABLE_TEST_FAILOVERS} // 10)
+{
+	my $standby = synchronous_standby(shared_preload_libraries => '');
 	resumes();
 	my $large = $round == 1 && start_large_update();
 	$pg->finish;
@@ -191,6 +200,103 @@ is(join(' ', grep { !$stored{$_} } logged('booked')), '',
 	'all ' . logged('booked') . ' acknowledged transfers are booked');
 note(sprintf '%d sessions were interrupted; the reader has looked %d times',
 	map { scalar logged($_) } qw(interrupted found));
+
+$pg->finish;
+
+# ---- without any statement ----
+
+my @databases = qw(app second);
+my @sides = qw(outgoing incoming);
+$pg = HTableNode->new('app');
+$workers = HTableWorkers->new($pg);
+$t->htool(map { join "\t", 'create', $t->table($_), 'cf,REPLICATION_SCOPE=1', 250, 500, 750 } @sides);
+$pg->run('CREATE DATABASE second');
+for my $db (map { $pg->session($_) } @databases)
+{
+	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw; CREATE TABLE receipt (k text)');
+	$t->make_server($db, 'hbase', write_mode => 'transaction', operation_timeout => '3s');
+	$db->do("CREATE FOREIGN TABLE $_ ($key, n int) SERVER hbase OPTIONS (table_name '" . $t->table($_)
+		. "', family 'cf', exclusive 'true')") for @sides;
+}
+$pg->run(q{SELECT htable_mirror('incoming', 'incoming_here')});
+
+# Commits new rows in both tables.  No two transactions have overlapping key ranges, so none replays another.
+sub append
+{
+	my ($database) = @_;
+	CORE::state $number = 0;
+	return sleep(0.02) && () if !-e "$dir/go";
+	my $name = "$$." . ++$number . '.';
+	$pg->{database} = $database;
+	my $db = $pg->db;
+	my $insert = "INSERT INTO %s SELECT '%03d.$name' || i, i FROM generate_series(1, @{[ BATCH ]}) AS i";
+	my $sql = join ';', "INSERT INTO receipt VALUES ('$name')", map { sprintf $insert, $_, rand 1000 } @sides;
+	return eval { $db->do($sql) } ? "booked $name" : ();
+}
+
+# Sessions with read_only neither send rows nor start a worker.
+sub observe
+{
+	my ($database, $sql) = @_;
+	local $ENV{PGOPTIONS} = '-c htable_fdw.read_only=on';
+	return @{ $pg->session($database)->selectcol_arrayref($sql) };
+}
+
+sub receipts { return map { observe($_, 'TABLE receipt') } @databases }
+sub appending { return q{FROM pg_stat_activity WHERE state = 'active' AND query ~ '^INSERT INTO receipt'} }
+
+sub java_sees_all
+{
+	return if observe('postgres', 'SELECT pid ' . appending());
+	my $rows = BATCH * (() = receipts());
+	return !grep { $_ != $rows } map { $t->htool("count\t" . $t->table($_)) } @sides;
+}
+
+my $standby;
+my @failures = (
+	[ 'an outage', sub { sleep 4.5 } ],
+	[ 'a crash', sub { $pg->stop('immediate'); $pg->start } ],
+	[ 'cancels', sub { sleep 0.2; observe('postgres', 'SELECT pg_cancel_backend(pid) ' . appending()); sleep 1.5 } ],
+	[ 'a failover', sub { $pg->stop('immediate'); ($pg, $standby) = ($standby, $pg); $workers->direct_to($pg);
+		observe('postgres', 'SELECT pg_promote()') } ],
+	[ "a region server's death", sub { $cluster->kill_part('rs1'); sleep 3.5 } ]);
+my ($longest, $with_entries) = (0, 0);
+@writers = map { my $database = $databases[ $_ % 2 ]; $workers->start("appender$_", sub { append($database) }) } 1 .. 6;
+for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
+{
+	my ($name, $fail) = @{ $failures[ $round % @failures ] };
+
+	# Mirrors and standbys need worker processes, so only three kinds of failures also happen without any.
+	my $has_no_worker = $round % 15 >= 5 && $round % 15 <= 7;
+	if ($has_no_worker != ($pg->value('SHOW max_worker_processes') == 0))
+	{
+		$pg->run('ALTER SYSTEM SET max_worker_processes = ' . ($has_no_worker ? 0 : 8));
+		$pg->stop;
+		$pg->start;
+	}
+	$standby = synchronous_standby() if $name eq 'a failover';
+	my $logged = length $pg->logged;
+	open my $go, '>', "$dir/go" or die "go: $!\n";
+	close $go;
+	resumes();
+	$cluster->while_stopped('rs2', sub { $cluster->while_stopped('rs1', sub { unlink "$dir/go"; $fail->() }) });
+	$cluster->start_part('rs1') if $name =~ /death/;
+	my $began = now_ms();
+	eventually(sub { !observe('postgres', 'SELECT pid ' . appending()) });
+	$pg->session($_) for $has_no_worker ? @databases : 'postgres';
+	ok(eventually(\&java_sees_all, PROMISED_S) && now_ms() - $began < PROMISED_S * 1000,
+		"after $name" . ($has_no_worker ? ' without workers' : '') . ' all COMMITs arrive whole') or last;
+	$longest = now_ms() - $began if now_ms() - $began > $longest;
+	$with_entries += substr($pg->logged, $name eq 'a failover' ? 0 : $logged) =~ /was finished automatically/;
+	$standby->{finished} = 1 if $standby;
+}
+is($workers->stop(@writers), 0, 'the writers have lived');
+cmp_ok($with_entries, '>', 0, "$with_entries failures have left unsent COMMITs");
+note(sprintf 'the longest wait was %.1f s', $longest / 1000);
+%stored = map { $_ => 1 } receipts();
+is(join(' ', grep { !$stored{$_} } logged('booked')), '',
+	'all ' . logged('booked') . ' acknowledged COMMITs are among them');
+ok($pg->follows('incoming', 'incoming_here'), 'the mirror has their rows');
 
 $cluster->finish;
 $pg->finish;

@@ -13,6 +13,7 @@ use File::Temp;
 use HTableGate;
 use HTableNode;
 use HTableTest qw(sqlstate_of);
+use HTableUnsent;
 use HTableUtils qw(state_of);
 use Test::More;
 
@@ -170,6 +171,36 @@ for my $when (qw(before after))
 		is($pg->value('SELECT sum(n) FROM moved'), 60, 'the table moves back');
 	};
 }
+
+subtest 'unsent COMMITs of 1.6 are finished' => sub {
+	begin_with('1.6');
+	$pg->run(q{ALTER FOREIGN TABLE account OPTIONS (exclusive 'true')});
+	my $old = $pg->db;
+	my $limit = sub { $t->htool(join "\t", 'attribute', $table, HTableUnsent::TIMESTAMP_LIMIT, $_[0] * 10**9) };
+	my $strand = sub { $limit->(-1); $old->do("INSERT INTO account VALUES ('b$_[0]', 1), ('c$_[0]', 1)") };
+	my $arrives = sub { my ($rows) = @_; HTableNode::eventually(sub { ($t->htool("count\t$table"))[0] == $rows }) };
+	$strand->(1);
+	$limit->(1);
+	my $new = session_of($current);
+	ok($arrives->(4), 'by the worker, beside an old session');
+
+	updates_extension('beside it');
+	$strand->(2);
+	is(state_of($new, 'TABLE account') . state_of($old, 'TABLE account'), 'HV000HV000', 'both releases see an entry');
+	is(join('', map { $_->selectrow_array('SELECT count(id) FROM htable_incomplete_commits') } $old, $new),
+		'11', '... and list it');
+	$limit->(1);
+	is($old->selectrow_array('SELECT count(*) FROM account'), 6, '... and the old session finishes it');
+	is(join('', map { state_of($_ % 2 ? $old : $new, "UPDATE account SET n = $_") } 1 .. 60), '',
+		'both remove sent entries');
+
+	$strand->(3);
+	$pg->stop('immediate');
+	$limit->(1);
+	$pg->start;
+	session_of($current);
+	ok($arrives->(8), 'the worker finishes one after a crash');
+};
 
 subtest 'a session of 1.5 does not bypass an index' => sub {
 	begin_with('1.5');

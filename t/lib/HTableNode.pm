@@ -70,7 +70,7 @@ sub _configure
 		shared_preload_libraries => 'htable_fdw', 'htable_fdw.mirror_database' => $self->{database},
 		'htable_fdw.mirror_address' => "127.0.0.1:$self->{port}", %settings);
 	open my $file, '>>', "$self->{home}/data/postgresql.conf" or die "postgresql.conf: $!\n";
-	print {$file} map { "$_ = '$settings{$_}'\n" } sort keys %settings;
+	print {$file} map { "$_ = '$settings{$_}'\n" } grep { defined $settings{$_} } sort keys %settings;
 	close $file or die "postgresql.conf: $!\n";
 	return;
 }

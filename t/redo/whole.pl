@@ -1,7 +1,7 @@
 # whole.pl - a COMMIT of exclusive tables is all or nothing, whatever fails after its commit record.
 #
 # Each transaction takes an amount from table "debit", adds it to "credit", and inserts a local row.  The second write
-# passes a proxy, where the COMMIT is cut.
+# passes a proxy, where the COMMIT is cut.  The background worker is read-only, so that statements finish the COMMITs.
 use strict;
 use warnings;
 
@@ -40,6 +40,10 @@ $pg->run('CREATE TABLE audit (n int)', 'CREATE DATABASE neighbor', 'CREATE ROLE 
 $pg->session('neighbor')->do('CREATE EXTENSION htable_fdw');
 $t->make_server($pg->session('neighbor'), 'hbase');
 declare($pg->session('neighbor'), qw(theirs credit hbase));
+
+$ENV{PGOPTIONS} .= ' -c htable_fdw.read_only=off';
+sub let_workers_write { return $pg->run('ALTER DATABASE app SET htable_fdw.read_only = ' . ($_[0] ? 'off' : 'on')) }
+let_workers_write(0);
 
 my ($round, $committer) = (0);
 sub entries { return $pg->value('SELECT count(*) FROM htable_incomplete_commits') }
@@ -126,7 +130,10 @@ is_finished_by(q{INSERT INTO blind (k, note) VALUES ('#', 'later')}, 'a write wi
 my $many = q{SET LOCAL work_mem = '64kB';
 	INSERT INTO large SELECT '#.' || i, 1, md5('') FROM generate_series(1, 10500) i};
 cut('', $many);
+eventually(sub { $pg->value('SELECT attempts FROM htable_incomplete_commits') });
+let_workers_write(1);
 is_finished_by('TABLE theirs', 'another database finishes a large COMMIT', $pg->session('neighbor'));
+let_workers_write(0);
 begin_transfer('', $many);
 like(commit_with(sub { truncate $_, 0 for glob "$pg->{home}/data/base/pgsql_tmp/*"; return }),
 	qr/$delayed.*temporary file/s, 'an unreadable temporary file leaves the rest to the replay');
@@ -148,7 +155,7 @@ is_finished_by('SELECT htable_commit_finish(id) FROM htable_incomplete_commits',
 	'a superuser finishes for a dropped role');
 cut('SET ROLE reader');
 $pg->run(q{CREATE USER MAPPING FOR reader SERVER gated OPTIONS (user 'somebody')});
-is(through_gate('SET LOCAL ROLE reader; TABLE debit'), '55000', 'a replay does not write as another HBase user');
+is(through_gate('SET LOCAL ROLE reader; TABLE credit'), '55000', 'a replay does not write as another HBase user');
 $pg->run('DROP USER MAPPING FOR reader SERVER gated');
 $pg->db->disconnect;
 $pg->session('neighbor')->do('CREATE DATABASE copied TEMPLATE app');
@@ -164,6 +171,13 @@ begin_transfer();
 commit_with(sub { $has_waited = waits($other, q{SELECT FROM audit a, seen s WHERE a.n = # AND k = '#' AND s.n = 101});
 	return });
 is("$has_waited " . $other->pg_result, '1 1', 'whoever sees the local row finds the rows in HBase');
+
+my ($listener, $unrelated) = ($pg->session, $pg->session('postgres'));
+through_gate(q{BEGIN; INSERT INTO credit VALUES ('job#', 0, 'cut here'), ('other#', 0, NULL); NOTIFY jobs}, $committer);
+commit_with(sub { $has_waited = join ' ', map { waits(@$_) + 0 } [ $unrelated, 'NOTIFY news' ],
+	[ $listener, q{SELECT FROM seen WHERE k = 'job#'} ]; return });
+is(join(' ', $has_waited, map { $_->pg_result + 0 } $unrelated, $listener), '0 1 0 1',
+	'a COMMIT with NOTIFY holds up no other NOTIFY, and queries wait for its rows');
 
 for my $setting (qw(off on))
 {
@@ -240,6 +254,13 @@ through_gate("BEGIN; INSERT INTO shared SELECT 's' || i, 1, CASE i WHEN 1 THEN '
 	. ' FROM generate_series(1, 10100) AS i', $committer = $pg->session);
 is(commit_with(sub { cancel(@_); return }) . $pg->value(q{SELECT count(*) FROM large WHERE k > 's'}), 10_100,
 	'a cancel does not halve the COMMIT of a shared table while HBase responds');
+
+begin_transfer('', q{SELECT FROM shared WHERE k = 's2' FOR SHARE});
+like(commit_with(\&cancel), $delayed, 'a row lock on a shared table does not halve a COMMIT');
+is_finished_by('TABLE debit', '... which is finished like any other');
+begin_transfer('', q{SELECT FROM shared WHERE k = 's2' FOR SHARE});
+$t->htool(put($hbase{large}, 's2', 'cf', 'n', 2));
+is(commit_with(sub { }) . ' ' . stored(), '40001 100 100 0 0', '... and the locked row is still checked');
 
 begin_transfer();
 $t->htool("read-only\t$hbase{debit}\ton");

@@ -51,6 +51,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * export    NAME FOLDER                            by ExportSnapshot
  * compactions TABLE on|off
  * read-only TABLE on|off
+ * attribute TABLE NAME VALUE                       of the table; it overrides a setting of the region servers
  * bulk-file TABLE FAMILY PATH                              loads a copy of a store file
  * bulk      TABLE FAMILY [ROW QUALIFIER TS VALUE TAG]...   loads a file; a tag is its type and bytes, or empty
  * check-hfile PATH...                              runs HBase's HFile tool with its checks;
@@ -174,6 +175,7 @@ final class Script implements Closeable {
             case "load": tables.load(table(word), word[2], true); break;
             case "unload": tables.load(table(word), word[2], false); break;
             case "read-only": tables.readOnly(table(word), word[2].equals("on")); break;
+            case "attribute": tables.setAttribute(table(word), word[2], word[3]); break;
             case "uncache": out.println(tables.uncache(table(word))); break;
             case "compact": tables.compact(table(word)); break;
             case "split": tables.split(table(word), Escapes.bytes(word[2])); break;

@@ -83,6 +83,11 @@ final class Tables {
         admin.modifyTable(TableDescriptorBuilder.newBuilder(admin.getDescriptor(name)).setReadOnly(on).build());
     }
 
+    void setAttribute(TableName name, String attribute, String value) throws IOException {
+        admin.modifyTable(
+            TableDescriptorBuilder.newBuilder(admin.getDescriptor(name)).setValue(attribute, value).build());
+    }
+
     private static ColumnFamilyDescriptor family(String[] words) {
         ColumnFamilyDescriptorBuilder family =
             ColumnFamilyDescriptorBuilder.newBuilder(Bytes.toBytes(words[0]));

@@ -1,0 +1,116 @@
+/*
+ * redo_drop.c
+ *		Keeps DROP of the extension, a foreign server or a database from losing committed rows.
+ *
+ * A replay needs the server's user mappings and the table htable_redo, which CASCADE drops first, in any order.  But
+ * DROP locks all its objects before it removes one, so the session's locks show what is about to go.
+ */
+#include "redo.h"
+
+#include "access/table.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_foreign_server.h"
+#include "catalog/pg_user_mapping.h"
+#include "commands/dbcommands.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+
+static bool
+is_being_dropped(Oid class, Oid object)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, class, object, 0);
+	return compat_lock_is_held(&tag, AccessExclusiveLock);
+}
+
+static bool
+needs_dropped_server(int64 id)
+{
+	Relation	table = htable_redo_open(AccessShareLock);
+	const HtableRedoEntry *entry = htable_redo_find(table, id);
+	bool		needs = false;
+	rc_journal_item item;
+
+	for (int left = entry != NULL ? entry->head.unsent : 0; left > 0 && !needs; left--)
+	{
+		rc_bytes	items = htable_redo_read_piece(table, entry, entry->head.piece + 1 - left);
+
+		while (rc_journal_next_item(&items, &item))
+			needs |= is_being_dropped(ForeignServerRelationId, item.server) &&
+				htable_redo_keys_include(&entry->keys, item.table, htable_text_bytes(""));
+	}
+	if (table != NULL)
+		table_close(table, AccessShareLock);
+	return needs;
+}
+
+static bool
+await_whole_entry(void *id)
+{
+	const HtableRedoSlot *slot = htable_redo_find_slot(*(int64 *) id);
+
+	if (slot != NULL)
+		htable_redo_await(slot, *(int64 *) id, NULL);
+	return true;
+}
+
+/* Sends a database's entries: all of them, or those that need a server that is being dropped. */
+static void
+send_before_drop(Oid database, bool drops_all)
+{
+	HtableRedoShared *shared = RecoveryInProgress() ? NULL : htable_redo_shared();
+
+	if (shared != NULL)
+		htable_redo_search(true);
+	for (uint32 i = 0; shared != NULL && i < pg_atomic_read_u32(&shared->nslots); i++)
+	{
+		const HtableRedoSlot *slot = &shared->slots[i];
+		int64		id = htable_redo_slot_id(slot);
+		ErrorData  *error;
+
+		if (id == 0 || slot->database != database || !(drops_all || needs_dropped_server(id)))
+			continue;
+		/* A DROP is one way to cut a copy off from production, so an inherited entry does not prevent it. */
+		if (slot->keys.nranges == 0)
+		{
+			ereport(WARNING,
+					(errmsg("incomplete commit %lld can no longer be finished", (long long) id),
+					 errdetail("It is older than this copy of the data directory, and has not been sent from here.")));
+			htable_redo_free_slot(id);
+		}
+		error = htable_attempt(await_whole_entry, &id, true);
+		if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+			ReThrowError(error);
+		if (error != NULL && (drops_all || needs_dropped_server(id)))
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_IN_USE),
+					 errmsg("cannot drop while commit %lld is not completely written to HBase", (long long) id),
+					 errdetail_internal("%s", database == MyDatabaseId || htable_redo_failures(id).count == 0 ?
+										htable_redo_error_text(error) :
+										htable_host_text(htable_redo_failures(id).last_error)),
+					 errhint("Try again when HBase accepts the rows, or give them up with htable_commit_forget(%lld) "
+							 "in database \"%s\".", (long long) id, get_database_name(database))));
+	}
+}
+
+void
+htable_redo_before_drop(Oid class)
+{
+	bool		drops_all = is_being_dropped(ExtensionRelationId, get_extension_oid("htable_fdw", true));
+
+	if (drops_all || class == UserMappingRelationId || class == ForeignServerRelationId)
+		send_before_drop(MyDatabaseId, drops_all);
+}
+
+/* This precedes the command's lock on the database, which would keep a worker from connecting. */
+void
+htable_redo_before_drop_database(const char *name)
+{
+	Oid			database = get_database_oid(name, true);
+
+	if (OidIsValid(database) && database != MyDatabaseId && compat_owns_database(database))
+		send_before_drop(database, true);
+}

@@ -1,0 +1,193 @@
+/*
+ * redo_wait.c
+ *		Lets a statement wait for the committed transactions whose rows it needs, or send these rows itself.
+ *
+ * Local rows become visible before HBase's.  So a statement waits for a session that is still sending, if that has also
+ * changed local tables.  Otherwise a worker could find a local job, and miss its order.  Writers need no such wait,
+ * since the sending session keeps its row and table locks.
+ */
+#include "redo.h"
+
+#include "access/parallel.h"
+#include "access/xact.h"
+#include "access/xlogrecovery.h"
+#include "miscadmin.h"
+#include "storage/procarray.h"
+#include "utils/syscache.h"
+
+/* How long a standby waits for the primary to send an entry, and how often it looks.  The primary may be gone. */
+#define STANDBY_PATIENCE_MS	10000
+#define STANDBY_POLL_MS		5
+
+/* Age from which a standby also waits for an entry without local changes, since its session may have given up. */
+#define STANDBY_OVERDUE_MS	1000
+
+/* How often a statement looks whether the worker of another database has made an attempt. */
+#define WORKER_POLL_MS		50
+
+/* Warns once in each statement. */
+static void
+warn_of_missing_rows(const rc_read *read, int64 id)
+{
+	static TimestampTz warned_in = 0;
+
+	if (warned_in != GetCurrentStatementStartTimestamp())
+		ereport(WARNING,
+				(errmsg("HBase table \"%s\" may lack rows of incomplete commit %lld",
+						htable_host_text(pnstrdup((const char *) read->table.data, read->table.len)), (long long) id),
+				 errdetail("A session that may not change HBase does not finish it.")));
+	warned_in = GetCurrentStatementStartTimestamp();
+}
+
+/* A standby has no slots, and learns from the WAL that an entry has been sent. */
+static void
+wait_for_primary(const rc_read *read)
+{
+	static XLogRecPtr all_sent_at = InvalidXLogRecPtr;
+	static int64 from = 0;
+	static int64 given_up = 0;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
+	int64		until = htable_instant_now() + STANDBY_PATIENCE_MS;
+	MemoryContext caller;
+	List	   *entries;
+	ListCell   *lc;
+
+	if (GetCurrentReplayRecPtr(NULL) == all_sent_at)
+		return;
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw unsent commits",
+														 ALLOCSET_DEFAULT_SIZES));
+	if ((entries = htable_redo_unsent(&from)) == NIL)
+		all_sent_at = replayed;
+	foreach(lc, entries)
+	{
+		const HtableRedoEntry *entry = lfirst(lc);
+		const HtableRedoHead *head = &entry->head;
+
+		if (htable_redo_obstacle(head) != NULL || !htable_redo_keys_overlap(&entry->keys, read) ||
+			(!head->has_local_changes && htable_instant_now() < head->time + STANDBY_OVERDUE_MS))
+			continue;
+		while (head->id > given_up && htable_instant_now() < until &&
+			   RecoveryInProgress() && htable_redo_is_unsent(head->id))
+			htable_host_sleep(STANDBY_POLL_MS);
+		if (RecoveryInProgress() && htable_redo_is_unsent(head->id))
+		{
+			/* The entries of other tables have had as much time, so the statement's next scan does not wait again. */
+			if (head->id > given_up)
+				given_up = ((HtableRedoEntry *) llast(entries))->head.id;
+			warn_of_missing_rows(read, head->id);
+		}
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
+static void
+wait_for_sender(int64 id)
+{
+	(void) htable_redo_lock(id, true);
+	htable_redo_unlock(id);
+}
+
+static bool
+is_needed(const HtableRedoSlot *slot, int64 id, const rc_read *read)
+{
+	return htable_redo_slot_id(slot) == id && (read == NULL || htable_redo_slot_overlaps(slot, read));
+}
+
+/* `failures` is the number of attempts that had failed before the statement began to wait. */
+static void
+replay_in_own_database(const HtableRedoSlot *slot, int64 id, const rc_read *read, int failures)
+{
+	HtableRedoReplay replay = {id,.needed = read != NULL ? read->table : (rc_bytes) {0}};
+	HtableRedoFailures last = htable_redo_failures(id);
+
+	if (last.count != failures)
+		ereport(ERROR,
+				(errcode(last.sqlstate), errmsg("could not finish incomplete commit %lld", (long long) id),
+				 errdetail("Another attempt has just failed: %s", htable_host_text(last.last_error)),
+				 errhint("See the view htable_incomplete_commits.")));
+	htable_redo_replay(&replay);
+	if (replay.error != NULL && is_needed(slot, id, read))
+		ReThrowError(replay.error);
+}
+
+static void
+replay_in_other_database(const HtableRedoSlot *slot, int64 id, const rc_read *read, int failures)
+{
+	Oid			database = slot->database;
+	bool		has_run = htable_redo_failures(id).count != failures ||
+		htable_run_finisher("htable_redo_worker_main", database, id);
+
+	/* The database's own worker may have taken the last free process. */
+	while (!has_run && is_needed(slot, id, read) && htable_redo_has_worker(database))
+	{
+		htable_host_sleep(WORKER_POLL_MS);
+		has_run = htable_redo_failures(id).count != failures;
+	}
+	if (is_needed(slot, id, read))
+		htable_raise_finisher_failure(database, id, has_run);
+}
+
+/* Statements take turns.  One that has waited through a failed attempt shares its failure, instead of repeating it. */
+void
+htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read)
+{
+	LOCKTAG		turn = htable_lock_tag(HTABLE_LOCK_CLASS_FINISHER, InvalidOid, id);
+	Oid			database = slot->database;
+	int			failures;
+
+	if (!slot->is_abandoned)
+		wait_for_sender(id);
+	if (!is_needed(slot, id, read))
+		return;
+	if (!SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database)))
+		htable_redo_free_slot(id);
+	else if (htable_is_read_only() && read != NULL)
+		warn_of_missing_rows(read, id);
+	else
+	{
+		htable_refuse_if_read_only("the rest of an incomplete commit");
+		failures = htable_redo_failures(id).count;
+		(void) LockAcquire(&turn, ExclusiveLock, false, false);
+		wait_for_sender(id);
+		if (is_needed(slot, id, read))
+			(database == MyDatabaseId ? replay_in_own_database : replay_in_other_database) (slot, id, read, failures);
+		LockRelease(&turn, ExclusiveLock, false);
+	}
+}
+
+static void
+await_commits(const rc_read *read, bool awaits_all)
+{
+	HtableRedoShared *shared;
+
+	if (RecoveryInProgress())
+		wait_for_primary(read);
+	if (RecoveryInProgress() || (shared = htable_redo_shared()) == NULL)
+		return;
+	htable_redo_search(true);
+	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
+	{
+		const HtableRedoSlot *slot = &shared->slots[i];
+		int64		id = htable_redo_slot_id(slot);
+
+		if (id != 0 && (slot->is_abandoned || slot->has_local_changes || awaits_all) &&
+			htable_redo_slot_overlaps(slot, read) &&
+			(slot->is_abandoned || !TransactionIdIsInProgress((TransactionId) id)))
+			htable_redo_await(slot, id, read);
+	}
+}
+
+void
+htable_redo_before_read(const rc_read *read)
+{
+	/* The workers of mirrors find a COMMIT's keys in their outbox, which is a local table. */
+	await_commits(read, MyBackendType == B_BG_WORKER && !IsParallelWorker());
+}
+
+void
+htable_redo_before_write(const char *table_name, rc_bytes key)
+{
+	await_commits(&(rc_read) {
+		.table = htable_text_bytes(table_name),.ranges = &(rc_range) {key, key, true, true},.nranges = 1
+	}, key.len == 0);
+}

@@ -1,0 +1,299 @@
+/*
+ * redo_worker.c
+ *		The background worker that replays a database's abandoned entries, so that they need no statement.
+ *
+ * A database has at most one such worker, and only while it has such entries.  The session that abandons an entry
+ * starts it.  After a restart, or if no process was free, any later transaction with this library loaded does.
+ */
+#include "redo.h"
+
+#include "access/xact.h"
+#include "catalog/pg_database.h"
+#include "miscadmin.h"
+#include "postmaster/interrupt.h"
+#include "storage/ipc.h"
+#include "storage/latch.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
+#include "utils/timeout.h"
+
+/* First and longest pause between two passes over the entries. */
+#define MIN_PAUSE_MS	1000
+#define MAX_PAUSE_MS	30000
+
+/* Interval at which the worker looks for changes.  DROP DATABASE gives it five seconds to exit. */
+#define POLL_MS			250
+
+/* Interval at which a session looks for entries without a worker. */
+#define SESSION_POLL_MS	1000
+
+/* Longest delay of a new connection that searches the databases, or stands in for the worker. */
+#define CONNECTION_PATIENCE_MS	5000
+
+PGDLLEXPORT void htable_redo_retry_main(Datum database);
+
+static bool is_worker = false;
+
+/* Takes the lock that keeps a database's worker single, or returns false.  It is independent of transactions. */
+static bool
+lock_worker(Oid database)
+{
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
+
+	return LockAcquire(&tag, ExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL;
+}
+
+static void
+unlock_worker(Oid database)
+{
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
+
+	LockRelease(&tag, ExclusiveLock, true);
+}
+
+bool
+htable_redo_has_worker(Oid database)
+{
+	if (!lock_worker(database))
+		return true;
+	unlock_worker(database);
+	return false;
+}
+
+bool
+htable_redo_start_worker(Oid database)
+{
+	return htable_start_finisher("htable_redo_retry_main", database, -1, NULL);
+}
+
+/* Returns the ID of a slot's entry if it needs a worker, or else 0. */
+static int64
+abandoned_id(const HtableRedoSlot *slot)
+{
+	int64		id = htable_redo_slot_id(slot);
+
+	return slot->is_abandoned && slot->keys.nranges > 0 ? id : 0;
+}
+
+/* Returns the sum of the IDs that need this database's worker.  It changes when an entry comes or goes. */
+static int64
+sum_of_abandoned_ids(void)
+{
+	HtableRedoShared *shared = htable_redo_shared();
+	int64		sum = 0;
+
+	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
+		sum += shared->slots[i].database == MyDatabaseId ? abandoned_id(&shared->slots[i]) : 0;
+	return sum;
+}
+
+/* Starts the missing workers of other databases.  Frees the slots of dropped ones. */
+static void
+start_other_workers(void)
+{
+	HtableRedoShared *shared = htable_redo_shared();
+	List	   *seen = list_make1_oid(MyDatabaseId);
+
+	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
+	{
+		int64		id = abandoned_id(&shared->slots[i]);
+		Oid			database = shared->slots[i].database;
+
+		if (id == 0 || list_member_oid(seen, database))
+			continue;
+		seen = lappend_oid(seen, database);
+		if (!SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database)))
+			htable_redo_free_slot(id);
+		else if (!htable_redo_has_worker(database))
+			(void) htable_redo_start_worker(database);
+	}
+}
+
+/* ---- the worker ---- */
+
+/* Returns false, so that htable_attempt rolls back, and releases the locks. */
+static bool
+replay_entry(void *replay)
+{
+	htable_redo_replay(replay);
+	return false;
+}
+
+/*
+ * Tries each abandoned entry of this database.  An unavailable table is tried only once, so each pass begins at
+ * another slot, whose rows may be in an available region.
+ */
+static void
+make_pass(uint32 number, bool logs)
+{
+	HtableRedoShared *shared = htable_redo_shared();
+	uint32		nslots = pg_atomic_read_u32(&shared->nslots);
+	HtableRedoReplay replay = {0};
+
+	for (uint32 i = 0; i < nslots; i++)
+	{
+		const HtableRedoSlot *slot = &shared->slots[(number + i) % nslots];
+		ErrorData  *error;
+
+		if ((replay.id = abandoned_id(slot)) == 0 || slot->database != MyDatabaseId)
+			continue;
+		htable_redo_worker_poll();
+		error = htable_attempt(replay_entry, &replay, true);
+		if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+			return;
+		if (error != NULL)
+			htable_redo_record_failure(replay.id, error->sqlerrcode, htable_redo_error_text(error), NULL);
+		if (logs && (error != NULL || replay.error != NULL))
+			ereport(LOG_SERVER_ONLY,
+					(errmsg("could not finish incomplete commit %lld: %s", (long long) replay.id,
+							htable_redo_error_text(error != NULL ? error : replay.error)), errhidestmt(true)));
+	}
+}
+
+void
+htable_redo_worker_poll(void)
+{
+	LOCKTAG		tag;
+
+	if (!is_worker)
+		return;
+	/* A wait for HBase must hold back neither VACUUM nor CREATE INDEX CONCURRENTLY. */
+	InvalidateCatalogSnapshot();
+	if (ConfigReloadPending)
+	{
+		ConfigReloadPending = false;
+		ProcessConfigFile(PGC_SIGHUP);
+	}
+	/* Commands that drop, copy or rename a database hold a lock that keeps new connections out. */
+	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, MyDatabaseId, 0);
+	if (LockAcquire(&tag, RowExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL)
+	{
+		LockRelease(&tag, RowExclusiveLock, true);
+		return;
+	}
+	error_context_stack = NULL;
+	ereport(LOG, (errmsg("leaving database %u to a command that drops, copies or alters it", MyDatabaseId),
+				  errdetail("The database may have incomplete commits.")));
+	/* The successor connects when that command has ended. */
+	unlock_worker(MyDatabaseId);
+	(void) htable_redo_start_worker(MyDatabaseId);
+	proc_exit(0);
+}
+
+static void
+wake_worker(void)
+{
+	SetLatch(MyLatch);
+}
+
+/* Makes passes until no entry is left.  A new entry ends a pause. */
+static void
+retry_until_done(void)
+{
+	int			pause = MIN_PAUSE_MS;
+
+	for (uint32 number = 1; sum_of_abandoned_ids() != 0; number++)
+	{
+		int64		sum = sum_of_abandoned_ids();
+
+		SetCurrentStatementStartTimestamp();
+		StartTransactionCommand();
+		compat_disable_transaction_timeout();
+		/* A lasting failure is logged ever more rarely. */
+		make_pass(number, (number & (number - 1)) == 0);
+		start_other_workers();
+		CommitTransactionCommand();
+		for (int64 until = htable_instant_now() + pause; htable_instant_now() < until && sum == sum_of_abandoned_ids();)
+		{
+			htable_host_sleep(POLL_MS);
+			htable_redo_worker_poll();
+		}
+		pause = Min(2 * pause, MAX_PAUSE_MS);
+	}
+}
+
+void
+htable_redo_retry_main(Datum database)
+{
+	/* The lock comes first, so that sessions start no further workers while this one waits to connect. */
+	if (!lock_worker(DatumGetObjectId(database)))
+		return;
+	pqsignal(SIGHUP, SignalHandlerForConfigReload);
+	(void) htable_finisher_begin(database);
+	if (htable_redo_shared() == NULL)
+		return;
+	htable_redo_search(true);
+	start_other_workers();
+	CommitTransactionCommand();
+	is_worker = true;
+	enable_timeout_every(RegisterTimeout(USER_TIMEOUT, wake_worker), GetCurrentTimestamp(), POLL_MS);
+	/* The worker for an entry that came just before the lock was released has not got the lock. */
+	do
+	{
+		retry_until_done();
+		unlock_worker(MyDatabaseId);
+	} while (sum_of_abandoned_ids() != 0 && lock_worker(MyDatabaseId));
+}
+
+/* ---- sessions ---- */
+
+/* Starts the missing workers, and one to search the databases.  Returns false if this database's could not start. */
+static bool
+start_workers(void *arg)
+{
+	static bool has_ordered_search = false;
+	const HtableRedoShared *shared = htable_redo_shared();
+
+	if (shared == NULL)
+		return true;
+	start_other_workers();
+	if ((sum_of_abandoned_ids() == 0 && (shared->all_searched || has_ordered_search)) ||
+		htable_redo_has_worker(MyDatabaseId))
+		return true;
+	has_ordered_search = htable_redo_start_worker(MyDatabaseId);
+	return has_ordered_search;
+}
+
+/* A search by the session itself needs one free process less.  With none, the session makes a pass itself. */
+static bool
+serve_at_connection(void *arg)
+{
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_REDO, MyDatabaseId, HTABLE_REDO_WORKER_LOCK);
+
+	if (htable_redo_shared() != NULL)
+		htable_redo_search(false);
+	if (!start_workers(NULL) && LockAcquire(&tag, ExclusiveLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
+		make_pass(MyProcPid, true);
+	return false;
+}
+
+void
+htable_redo_ensure_workers(void)
+{
+	static TimestampTz checked_at = 0;
+	TimestampTz now = GetCurrentTransactionStartTimestamp();
+	bool		is_first = checked_at == 0;
+	bool		is_connecting = IsInitProcessingMode() && MyBackendType == B_BACKEND;
+	ErrorData  *error = NULL;
+
+	if (likely(!TimestampDifferenceExceeds(checked_at, now, SESSION_POLL_MS)) || !IsUnderPostmaster ||
+		IsBinaryUpgrade || !OidIsValid(MyDatabaseId) || RecoveryInProgress() || htable_is_read_only() ||
+		proc_exit_inprogress ||
+		(MyBgworkerEntry != NULL && strcmp(MyBgworkerEntry->bgw_name, HTABLE_FINISHER_NAME) == 0))
+		return;
+	checked_at = now;
+	if (is_connecting)
+	{
+		enable_timeout_after(STATEMENT_TIMEOUT, CONNECTION_PATIENCE_MS);
+		error = htable_attempt(serve_at_connection, NULL, true);
+		disable_timeout(STATEMENT_TIMEOUT, false);
+		QueryCancelPending = false;
+	}
+	/* The first call attaches to shared memory, whose failure must not fail an unrelated transaction. */
+	if (is_connecting ? error != NULL : is_first)
+		error = htable_attempt(start_workers, NULL, true);
+	else if (!is_connecting)
+		(void) start_workers(NULL);
+	if (error != NULL)
+		ereport(LOG_SERVER_ONLY, (errmsg("could not look for incomplete commits: %s", error->message)));
+}
