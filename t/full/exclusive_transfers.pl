@@ -214,7 +214,7 @@ $pg->run('CREATE DATABASE second');
 for my $db (map { $pg->session($_) } @databases)
 {
 	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw; CREATE TABLE receipt (k text)');
-	$t->make_server($db, 'hbase', write_mode => 'transaction', operation_timeout => '3s');
+	$t->make_server($db, 'hbase', write_mode => 'transaction', operation_timeout => '2s');
 	$db->do("CREATE FOREIGN TABLE $_ ($key, n int) SERVER hbase OPTIONS (table_name '" . $t->table($_)
 		. "', family 'cf', exclusive 'true')") for @sides;
 }
@@ -247,6 +247,8 @@ sub appending { return q{FROM pg_stat_activity WHERE state = 'active' AND query 
 
 sub java_sees_all
 {
+	# A region server that has stalled for too long loses its ZooKeeper session.
+	$cluster->revive_begin;
 	return if observe('postgres', 'SELECT pid ' . appending());
 	my $rows = BATCH * (() = receipts());
 	return !grep { $_ != $rows } map { $t->htool("count\t" . $t->table($_)) } @sides;
@@ -254,12 +256,12 @@ sub java_sees_all
 
 my $standby;
 my @failures = (
-	[ 'an outage', sub { sleep 4.5 } ],
+	[ 'an outage', sub { sleep 2.5 } ],
 	[ 'a crash', sub { $pg->stop('immediate'); $pg->start } ],
 	[ 'cancels', sub { sleep 0.2; observe('postgres', 'SELECT pg_cancel_backend(pid) ' . appending()); sleep 1.5 } ],
 	[ 'a failover', sub { $pg->stop('immediate'); ($pg, $standby) = ($standby, $pg); $workers->direct_to($pg);
 		observe('postgres', 'SELECT pg_promote()') } ],
-	[ "a region server's death", sub { $cluster->kill_part('rs1'); sleep 3.5 } ]);
+	[ "a region server's death", sub { $cluster->kill_part('rs1') } ]);
 my ($longest, $with_entries) = (0, 0);
 @writers = map { my $database = $databases[ $_ % 2 ]; $workers->start("appender$_", sub { append($database) }) } 1 .. 6;
 for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
@@ -275,6 +277,7 @@ for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
 		$pg->start;
 	}
 	$standby = synchronous_standby() if $name eq 'a failover';
+	$cluster->revive;
 	my $logged = length $pg->logged;
 	open my $go, '>', "$dir/go" or die "go: $!\n";
 	close $go;
