@@ -681,7 +681,8 @@ htable_commit_choose_redo(HtableCommit *commit)
 	if (!has_writes ||
 		(commit->single_batch && !commit->changes_entries && writes == 1 && !htable_xact_changed_local_tables()))
 		return false;
-	commit->uses_redo = !commit->cannot_probe && htable_redo_begin(htable_pending_total_rows(), commit->single_batch);
+	commit->uses_redo = !commit->cannot_probe &&
+		htable_redo_begin(commit->single_batch ? writes : htable_pending_total_rows(), commit->single_batch);
 	if (commit->uses_redo)
 		htable_commit_forget_row_state();
 	return commit->uses_redo;

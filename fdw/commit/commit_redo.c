@@ -57,10 +57,12 @@ bool
 htable_redo_begin(int64 rows, bool is_small)
 {
 	bool		has_xid = TransactionIdIsValid(GetTopTransactionIdIfAny());
+	LOCKTAG		database = htable_redo_database_lock(MyDatabaseId);
 	MemoryContext caller;
 
 	if (htable_redo_shared() == NULL || (running.table = htable_redo_open(RowExclusiveLock)) == NULL)
 		return false;
+	(void) LockAcquire(&database, ShareLock, false, false);
 	running.context = AllocSetContextCreate(TopTransactionContext, "htable_fdw redo", ALLOCSET_DEFAULT_SIZES);
 	running.row_context = AllocSetContextCreate(running.context, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
 	running.entry.head = (HtableRedoHead) {
@@ -178,7 +180,7 @@ htable_redo_before_commit(void)
 		running.sender->rest->keys = &running.entry.keys;
 		running.mark = htable_redo_prepare_mark(running.table, &running.entry.tid);
 		(void) htable_redo_lock(head->id, true);
-		running.slot = htable_redo_claim_slot(head->id, &running.entry.keys, false);
+		running.slot = htable_redo_claim_slot(head->id, &running.entry.keys, false, false);
 	}
 	table_close(running.table, NoLock);
 	MemoryContextSwitchTo(caller);
@@ -219,7 +221,7 @@ abandon(int first, const char *reason, bool has_tried_all)
 	ListCell   *lc;
 
 	htable_redo_mark(running.mark, running.entry.head.unsent - failed->piece, keys);
-	htable_redo_record_failure(running.entry.head.id, ERRCODE_FDW_ERROR, reason, keys);
+	htable_redo_record_failure(running.entry.head.id, ERRCODE_FDW_ERROR, reason, 0, keys);
 	running.slot->is_abandoned = true;
 	(void) htable_redo_start_worker(MyDatabaseId);
 	/* Statements that have read the old rows must read them again, and thereby replay the entry. */

@@ -73,6 +73,7 @@ typedef struct HtableRedoRest
 {
 	const HtableRedoKeys *keys; /* The entry's ranges before the attempt. */
 	int64		nrows;
+	int64		nrefused;		/* Number of these rows that HBase has refused. */
 	HtableRedoKeys exact;		/* A range for each row, up to the number of ranges that the entry has room for. */
 	HtableRedoKeys wide;		/* The ranges of `keys` that have such rows. */
 } HtableRedoRest;
@@ -84,7 +85,7 @@ typedef struct HtableRedoSlot
 	Oid			database;
 	bool		has_local_changes;	/* Readers wait for the session that is sending. */
 	bool		is_abandoned;	/* The session that committed no longer sends. */
-	HtableRedoKeys keys;		/* Without ranges if the entry is older than the data directory. */
+	HtableRedoKeys keys;
 } HtableRedoSlot;
 
 /* Returns the ID of a slot's entry, or 0 if it has none. */
@@ -103,6 +104,7 @@ typedef struct HtableRedoFailures
 	int64		id;
 	int			count;
 	int			sqlstate;
+	int64		retries_at;		/* Time before which the worker leaves the entry alone, in ms since 1970. */
 	char		last_error[512];	/* In any encoding. */
 } HtableRedoFailures;
 
@@ -133,18 +135,21 @@ extern bool htable_redo_rest_add(HtableRedoRest *rest, rc_bytes table, rc_bytes 
 extern const HtableRedoKeys *htable_redo_rest_keys(HtableRedoRest *rest);
 
 /*
- * Gives a COMMIT of this database a slot, with has_local_changes set, or raises 53400.  The next five functions raise
- * no error.
+ * Gives a COMMIT of this database a slot, with has_local_changes set, or raises 53400.  The functions up to the locks
+ * raise no error.
  */
-extern HtableRedoSlot *htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned);
+extern HtableRedoSlot *htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned,
+											  bool is_inherited);
 extern HtableRedoSlot *htable_redo_find_slot(int64 id);
 extern void htable_redo_free_slot(int64 id);
+extern bool htable_redo_slot_is_inherited(const HtableRedoSlot *slot);
 
 /* Like htable_redo_keys_overlap, for ranges that another session may be narrowing. */
 extern bool htable_redo_slot_overlaps(const HtableRedoSlot *slot, const rc_read *read);
 
 /* Counts a failed attempt.  The holder of the entry's lock may pass narrower keys, once it has stored them. */
-extern void htable_redo_record_failure(int64 id, int sqlstate, const char *error, const HtableRedoKeys *keys);
+extern void htable_redo_record_failure(int64 id, int sqlstate, const char *error, int64 retries_at,
+									   const HtableRedoKeys *keys);
 extern HtableRedoFailures htable_redo_failures(int64 id);
 
 /* Whoever sends an entry holds its lock.  IDs below FirstNormalTransactionId lock other tasks. */
@@ -229,7 +234,8 @@ typedef struct HtableRedoSender
 	rc_error	error;			/* Why the last unwritten row has failed. */
 	HtableRedoRest *rest;
 	bool		is_replay;		/* Rows outside rest->keys have been written. */
-	bool		isolates;		/* Each row succeeds or fails by itself. */
+	bool		skips_refused;	/* A refused row goes to the rest, and the others are still sent. */
+	bool		isolates;		/* Each row is a batch of its own for the region. */
 } HtableRedoSender;
 
 typedef enum HtableRedoOutcome
@@ -261,6 +267,7 @@ extern bool htable_redo_postpone(HtableRedoSender *sender, const rc_journal_item
 /* Gives slots to the entries from before the last start or promotion.  Without `waits`, yields to another search. */
 extern void htable_redo_search(bool waits);
 extern void htable_redo_search_own_database(void);
+extern bool htable_redo_is_searched(Oid database);
 
 /* Was the entry committed before this data directory was restored or copied?  Only an operator sends such an entry. */
 extern bool htable_redo_is_inherited(const HtableRedoHead *head);
@@ -315,6 +322,13 @@ extern void htable_redo_ensure_workers(void);
 extern void htable_redo_worker_poll(void);
 
 /* ---- redo_drop.c ---- */
+
+/* Returns the lock that each COMMIT of a database shares, and that DROP DATABASE takes to keep new entries out. */
+static inline LOCKTAG
+htable_redo_database_lock(Oid database)
+{
+	return htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, FirstNormalTransactionId);
+}
 
 /* These send the entries that a DROP would strand, or raise 55006. */
 extern void htable_redo_before_drop(Oid class);

@@ -8,6 +8,7 @@
 #include "redo.h"
 
 #include "access/table.h"
+#include "access/xact.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_foreign_server.h"
@@ -74,7 +75,7 @@ send_before_drop(Oid database, bool drops_all)
 		if (id == 0 || slot->database != database || !(drops_all || needs_dropped_server(id)))
 			continue;
 		/* A DROP is one way to cut a copy off from production, so an inherited entry does not prevent it. */
-		if (slot->keys.nranges == 0)
+		if (htable_redo_slot_is_inherited(slot))
 		{
 			ereport(WARNING,
 					(errmsg("incomplete commit %lld can no longer be finished", (long long) id),
@@ -110,7 +111,15 @@ void
 htable_redo_before_drop_database(const char *name)
 {
 	Oid			database = get_database_oid(name, true);
+	LOCKTAG		commits = htable_redo_database_lock(database);
 
-	if (OidIsValid(database) && database != MyDatabaseId && compat_owns_database(database))
-		send_before_drop(database, true);
+	if (!OidIsValid(database) || database == MyDatabaseId || !compat_owns_database(database) ||
+		RecoveryInProgress() || IsTransactionBlock() || htable_redo_shared() == NULL)
+		return;
+	(void) LockAcquire(&commits, ExclusiveLock, false, false);
+	send_before_drop(database, true);
+	if (!htable_redo_shared()->all_searched && !htable_redo_is_searched(database))
+		ereport(WARNING,
+				(errmsg("could not search database \"%s\" for incomplete commits", name),
+				 errdetail("If it has any, HBase will not get their rows.")));
 }

@@ -13,6 +13,9 @@
 
 PGDLLEXPORT void htable_redo_worker_main(Datum database);
 
+/* Longest pause of the worker for each refused row, since region servers log every refusal. */
+#define PAUSE_PER_REFUSED_ROW_MS	1000
+
 /* Why rows of a table are not written. */
 typedef struct TableFailure
 {
@@ -147,6 +150,8 @@ send_rest(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *entry
 	TableFailure *failure = replay_pieces(replay, table, entry, &rest);
 	/* Another process of a parallel query may still be sending by the old ranges. */
 	const HtableRedoKeys *keys = IsInParallelMode() || rest.nrows == 0 ? NULL : htable_redo_rest_keys(&rest);
+	int64		now = htable_instant_now();
+	int64		pause = Min(now - entry->head.time, rest.nrefused * PAUSE_PER_REFUSED_ROW_MS);
 	uint32		holdoffs = InterruptHoldoffCount;
 
 	if (failure == NULL)
@@ -155,7 +160,8 @@ send_rest(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *entry
 	InterruptHoldoffCount = holdoffs;
 	if (keys != NULL)
 		htable_redo_mark(htable_redo_prepare_mark(table, &entry->tid), entry->head.unsent, keys);
-	htable_redo_record_failure(replay->id, replay->error->sqlerrcode, htable_redo_error_text(replay->error), keys);
+	htable_redo_record_failure(replay->id, replay->error->sqlerrcode, htable_redo_error_text(replay->error),
+							   rest.nrefused == rest.nrows ? now + pause : 0, keys);
 }
 
 void
@@ -190,12 +196,17 @@ end_entry(HtableRedoReplay *replay, bool sends)
 	bool		is_unsent;
 
 	error_context_stack = &context;
+	/* This wait has no limit, so it precedes the lock that htable_commit_forget needs. */
+	if (sends && (entry = htable_redo_find(table, replay->id)) != NULL && entry->head.awaits_standby &&
+		entry->head.unsent > 0)
+		wait_for_standby();
 	(void) htable_redo_lock(replay->id, true);
+	htable_redo_worker_poll();
+	if (sends)
+		htable_refuse_if_read_only("the rest of an incomplete commit");
 	entry = htable_redo_find(table, replay->id);
 	is_unsent = entry != NULL && entry->head.unsent > 0;
 	replay->error = NULL;
-	if (is_unsent && sends && entry->head.awaits_standby)
-		wait_for_standby();
 	if (is_unsent && sends)
 		send_rest(replay, table, entry);
 	else if (is_unsent)
@@ -213,7 +224,6 @@ end_entry(HtableRedoReplay *replay, bool sends)
 void
 htable_redo_replay(HtableRedoReplay *replay)
 {
-	htable_refuse_if_read_only("the rest of an incomplete commit");
 	if (end_entry(replay, true) && replay->error == NULL)
 		ereport(LOG_SERVER_ONLY,
 				(errmsg("incomplete commit %lld was finished %s", (long long) replay->id,

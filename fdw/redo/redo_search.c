@@ -3,7 +3,7 @@
  *		Finds the unsent entries of all databases after a start or promotion.
  *
  * A restored or copied data directory has entries that the original may have sent long ago.  Sending them again could
- * revive deleted rows, so their slots get no key ranges, and neither a statement nor a worker replays them.
+ * revive deleted rows, so neither a statement nor a worker replays them.
  */
 #include "redo.h"
 
@@ -23,60 +23,54 @@
 /* Pause after a search that has missed a database. */
 #define SEARCH_RETRY_MS		1000
 
-/* Keeps the age of the data directory, because chown and chmod change the times from which it is derived. */
-#define ORIGIN_FILE		"htable_fdw.origin"
-
-/* The contents of ORIGIN_FILE.  All times are in ms since 1970. */
-typedef struct Origin
-{
-	uint64		control_inode;	/* These three fields differ in a copy. */
-	int64		control_created;
-	int64		label_written;
-	int64		time;
-} Origin;
+/* How a timeline history file says that recovery has not stopped at a target (getRecoveryStopReason). */
+#define NO_RECOVERY_TARGET	"no recovery target specified"
 
 /* ---- restores and copies ---- */
 
+/* Returns a file's birth time or, by `mask`, another one, in ms since 1970; 0 if that is not known. */
 static int64
-file_time(struct statx_timestamp time)
+file_time(const char *path, unsigned mask)
 {
-	return time.tv_sec * 1000 + time.tv_nsec / 1000000;
+	struct statx file;
+	struct statx_timestamp *time = mask == STATX_BTIME ? &file.stx_btime :
+		mask == STATX_MTIME ? &file.stx_mtime : &file.stx_ctime;
+
+	return statx(AT_FDCWD, path, 0, mask, &file) != 0 || (file.stx_mask & mask) == 0 ? 0 :
+		time->tv_sec * 1000 + time->tv_nsec / 1000000;
+}
+
+/* Returns when the current timeline began, if that was the end of a point-in-time recovery, or else 0. */
+static int64
+recovery_target_time(void)
+{
+	char		path[MAXPGPATH];
+	char		line[MAXPGPATH] = NO_RECOVERY_TARGET;
+	FILE	   *history;
+
+	TLHistoryFilePath(path, GetWALInsertionTimeLine());
+	if ((history = AllocateFile(path, "r")) == NULL)
+		return 0;
+	while (fgets(line, sizeof(line), history) != NULL)
+		continue;
+	FreeFile(history);
+	return strstr(line, NO_RECOVERY_TARGET) == NULL ? file_time(path, STATX_MTIME) : 0;
 }
 
 /*
- * Returns when this data directory was made.  A copy has a new pg_control, and the recovery of a backup renames its
- * label, also in a snapshot of the volume.  Where files have no birth time, the last change of PG_VERSION stands in.
+ * Returns when this data directory was made.  A copy has a new pg_control, and a backup has a label, even a snapshot
+ * of the volume.  Where files have no birth time, the last change of PG_VERSION stands in, which chmod renews.
  */
 static int64
 data_directory_time(void)
 {
-	struct statx control = {0};
-	struct statx version = {0};
-	struct statx label = {0};
-	Origin		origin;
-	Origin		stored;
-	FILE	   *file;
+	int64		copied = file_time(XLOG_CONTROL_FILE, STATX_BTIME);
+	int64		labeled = file_time(BACKUP_LABEL_OLD, STATX_MTIME);
+	int64		recovered = RecoveryInProgress() ? 0 : recovery_target_time();
 
-	if (statx(AT_FDCWD, XLOG_CONTROL_FILE, 0, STATX_INO | STATX_BTIME, &control) != 0 ||
-		(control.stx_mask & STATX_BTIME) == 0)
-		(void) statx(AT_FDCWD, "PG_VERSION", 0, STATX_CTIME, &version);
-	(void) statx(AT_FDCWD, BACKUP_LABEL_OLD, 0, STATX_MTIME | STATX_CTIME, &label);
-	origin = (Origin) {control.stx_ino, file_time(control.stx_btime), file_time(label.stx_mtime)};
-	origin.time = Max(Max(origin.control_created, file_time(version.stx_ctime)), file_time(label.stx_ctime));
-	if ((file = AllocateFile(ORIGIN_FILE, PG_BINARY_R)) != NULL)
-	{
-		bool		is_read = fread(&stored, sizeof(stored), 1, file) == 1;
-
-		FreeFile(file);
-		if (is_read && memcmp(&stored, &origin, offsetof(Origin, time)) == 0)
-			return stored.time;
-	}
-	if ((file = AllocateFile(ORIGIN_FILE, PG_BINARY_W)) != NULL)
-	{
-		(void) fwrite(&origin, sizeof(origin), 1, file);
-		FreeFile(file);
-	}
-	return origin.time;
+	if (copied == 0)
+		copied = file_time("PG_VERSION", STATX_CTIME);
+	return Max(copied, Max(labeled, recovered));
 }
 
 bool
@@ -84,13 +78,13 @@ htable_redo_is_inherited(const HtableRedoHead *head)
 {
 	const HtableRedoSlot *slot = htable_redo_find_slot(head->id);
 
-	return slot != NULL ? slot->keys.nranges == 0 : head->time < data_directory_time();
+	return slot != NULL ? htable_redo_slot_is_inherited(slot) : head->time < data_directory_time();
 }
 
 /* ---- the search ---- */
 
-static bool
-is_searched(Oid database)
+bool
+htable_redo_is_searched(Oid database)
 {
 	return htable_redo_shared()->searched[database % HTABLE_REDO_DATABASES] == database;
 }
@@ -99,7 +93,6 @@ is_searched(Oid database)
 void
 htable_redo_search_own_database(void)
 {
-	static const HtableRedoKeys no_keys;
 	HtableRedoShared *shared = htable_redo_shared();
 	int64		made_at = data_directory_time();
 	ListCell   *lc;
@@ -111,7 +104,7 @@ htable_redo_search_own_database(void)
 
 		if (htable_redo_obstacle(&entry->head) != NULL || htable_redo_find_slot(entry->head.id) != NULL)
 			continue;
-		(void) htable_redo_claim_slot(entry->head.id, is_inherited ? &no_keys : &entry->keys, true);
+		(void) htable_redo_claim_slot(entry->head.id, &entry->keys, true, is_inherited);
 		ereport(LOG_SERVER_ONLY,
 				(errmsg("commit %lld in database %u is incomplete", (long long) entry->head.id, MyDatabaseId),
 				 !is_inherited ? errdetail("It will be finished automatically.") :
@@ -131,7 +124,8 @@ search_database(const FormData_pg_database *database)
 		if (!htable_run_finisher("htable_redo_worker_main", database->oid, 0))
 			return false;
 		AcceptInvalidationMessages();
-		if (is_searched(database->oid) || !SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database->oid)))
+		if (htable_redo_is_searched(database->oid) ||
+			!SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database->oid)))
 			return true;
 	}
 	ereport(WARNING,
@@ -153,8 +147,9 @@ search_other_databases(void)
 	{
 		Form_pg_database database = (Form_pg_database) GETSTRUCT(tuple);
 
-		if (database->datallowconn && !database->datistemplate && database->datconnlimit >= -1 &&
-			!is_searched(database->oid))
+		/* Only template0 and a half-dropped database cannot have entries. */
+		if ((database->datallowconn || database->oid >= FirstNormalObjectId) && database->datconnlimit >= -1 &&
+			!htable_redo_is_searched(database->oid))
 			has_all &= search_database(database);
 	}
 	systable_endscan(scan);
@@ -172,11 +167,11 @@ htable_redo_search(bool waits)
 	if (likely(has_searched) || htable_instant_now() < retries_at)
 		return;
 	shared = htable_redo_shared();
-	if (!is_searched(MyDatabaseId) || !shared->all_searched)
+	if (!htable_redo_is_searched(MyDatabaseId) || !shared->all_searched)
 	{
 		if (!htable_redo_lock(HTABLE_REDO_SEARCH_LOCK, waits))
 			return;
-		if (!is_searched(MyDatabaseId))
+		if (!htable_redo_is_searched(MyDatabaseId))
 			htable_redo_search_own_database();
 		shared->all_searched = shared->all_searched || search_other_databases();
 		htable_redo_unlock(HTABLE_REDO_SEARCH_LOCK);

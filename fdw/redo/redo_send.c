@@ -97,8 +97,8 @@ take_results(HtableRedoSender *sender, rc_bytes table, rc_outcome worst)
 	{
 		if (result->error != NULL)
 			sender->error = *result->error;
-		if (sender->isolates && result->error != NULL && is_refusal(result->error))
-			(void) htable_redo_rest_add(sender->rest, table, result->row);
+		if (sender->skips_refused && result->error != NULL && is_refusal(result->error))
+			sender->rest->nrefused += htable_redo_rest_add(sender->rest, table, result->row);
 		else
 			worst = result->outcome == RC_FAILED ? RC_FAILED : RC_UNKNOWN;
 	}
@@ -108,7 +108,7 @@ take_results(HtableRedoSender *sender, rc_bytes table, rc_outcome worst)
 static rc_outcome
 send_once(HtableRedoSender *sender, HtableConnection *connection, const rc_journal_item *item)
 {
-	bool		joins = !sender->isolates && !rc_bytes_equal(item->key, item->last_key) &&
+	bool		joins = !sender->skips_refused && !rc_bytes_equal(item->key, item->last_key) &&
 		rc_writer_endpoint(sender->writer) != RC_ENDPOINT_ABSENT;
 	rc_outcome	worst = RC_APPLIED;
 	uint64		applied = 0;
@@ -187,11 +187,13 @@ htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const c
 	int64		unwritten = sender->rest->nrows;
 	bool		is_answered = send_until_answered(sender, connection, table_name, item);
 
-	/* One refused row can fail all others of its region. */
-	sender->isolates = !is_answered && is_refusal(&sender->error);
-	if (sender->isolates)
+	sender->skips_refused = !is_answered && is_refusal(&sender->error);
+	/* These two exceptions fail only their rows.  For isolated rows, region servers would log a stack trace each. */
+	sender->isolates = sender->skips_refused && sender->error.status != RC_FAMILY_MISSING &&
+		strstr(sender->error.java_class, "FailedSanityCheckException") == NULL;
+	if (sender->skips_refused)
 		is_answered = send_until_answered(sender, connection, table_name, item);
-	sender->isolates = false;
+	sender->skips_refused = sender->isolates = false;
 	if (is_answered)
 		return sender->rest->nrows == unwritten ? HTABLE_REDO_SENT : HTABLE_REDO_REFUSED;
 	(void) htable_redo_postpone(sender, item);

@@ -18,10 +18,11 @@
 #define SLOT_IS_FREE	0
 #define SLOT_IS_CLAIMED	1
 
-/* The part of a slot that release 1.6 lacks. */
+/* The part of a slot that release 1.6 lacks.  Its sessions leave it outdated, so the fields name their entry. */
 typedef struct SlotStatus
 {
 	pg_atomic_uint32 narrowings;	/* Incremented before and after each change of the slot's keys. */
+	int64		inherited_id;	/* The entry's ID, if it is older than the data directory. */
 	HtableRedoFailures failures;
 } SlotStatus;
 
@@ -196,7 +197,7 @@ has_abandoned_table(const HtableRedoKeys *keys)
 }
 
 HtableRedoSlot *
-htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned)
+htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned, bool is_inherited)
 {
 	for (uint32 i = 0; i < MAX_SLOTS; i++)
 	{
@@ -211,6 +212,7 @@ htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned)
 		slot->has_local_changes = true;
 		slot->is_abandoned = is_abandoned;
 		slot->keys = *keys;
+		statuses[i].inherited_id = is_inherited ? id : 0;
 		(void) pg_atomic_exchange_u64(&slot->id, id);
 		return slot;
 	}
@@ -241,6 +243,14 @@ htable_redo_free_slot(int64 id)
 }
 
 bool
+htable_redo_slot_is_inherited(const HtableRedoSlot *slot)
+{
+	int64		id = statuses[slot - shared->slots].inherited_id;
+
+	return id != 0 && id == htable_redo_slot_id(slot);
+}
+
+bool
 htable_redo_slot_overlaps(const HtableRedoSlot *slot, const rc_read *read)
 {
 	pg_atomic_uint32 *narrowings = &statuses[slot - shared->slots].narrowings;
@@ -254,9 +264,9 @@ htable_redo_slot_overlaps(const HtableRedoSlot *slot, const rc_read *read)
 }
 
 void
-htable_redo_record_failure(int64 id, int sqlstate, const char *error, const HtableRedoKeys *keys)
+htable_redo_record_failure(int64 id, int sqlstate, const char *error, int64 retries_at, const HtableRedoKeys *keys)
 {
-	HtableRedoFailures failures = {id, htable_redo_failures(id).count + 1, sqlstate};
+	HtableRedoFailures failures = {id, htable_redo_failures(id).count + 1, sqlstate, retries_at};
 	HtableRedoSlot *slot = htable_redo_find_slot(id);
 	SlotStatus *status;
 
@@ -265,7 +275,7 @@ htable_redo_record_failure(int64 id, int sqlstate, const char *error, const Htab
 	status = &statuses[slot - shared->slots];
 	strlcpy(failures.last_error, error, sizeof(failures.last_error));
 	status->failures = failures;
-	if (keys == NULL || slot->keys.nranges == 0)
+	if (keys == NULL)
 		return;
 	(void) pg_atomic_add_fetch_u32(&status->narrowings, 1);
 	slot->keys = *keys;

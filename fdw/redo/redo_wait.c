@@ -27,7 +27,7 @@
 
 /* Warns once in each statement. */
 static void
-warn_of_missing_rows(const rc_read *read, int64 id)
+warn_of_missing_rows(const rc_read *read, int64 id, bool is_inherited)
 {
 	static TimestampTz warned_in = 0;
 
@@ -35,7 +35,9 @@ warn_of_missing_rows(const rc_read *read, int64 id)
 		ereport(WARNING,
 				(errmsg("HBase table \"%s\" may lack rows of incomplete commit %lld",
 						htable_host_text(pnstrdup((const char *) read->table.data, read->table.len)), (long long) id),
-				 errdetail("A session that may not change HBase does not finish it.")));
+				 !is_inherited ? errdetail("A session that may not change HBase does not finish it.") :
+				 errdetail("It is older than this copy of the data directory, and waits for "
+						   "htable_commit_finish() or htable_commit_forget().")));
 	warned_in = GetCurrentStatementStartTimestamp();
 }
 
@@ -74,7 +76,7 @@ wait_for_primary(const rc_read *read)
 			/* The entries of other tables have had as much time, so the statement's next scan does not wait again. */
 			if (head->id > given_up)
 				given_up = ((HtableRedoEntry *) llast(entries))->head.id;
-			warn_of_missing_rows(read, head->id);
+			warn_of_missing_rows(read, head->id, false);
 		}
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
@@ -141,8 +143,8 @@ htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read)
 		return;
 	if (!SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database)))
 		htable_redo_free_slot(id);
-	else if (htable_is_read_only() && read != NULL)
-		warn_of_missing_rows(read, id);
+	else if (read != NULL && (htable_is_read_only() || htable_redo_slot_is_inherited(slot)))
+		warn_of_missing_rows(read, id, htable_redo_slot_is_inherited(slot));
 	else
 	{
 		htable_refuse_if_read_only("the rest of an incomplete commit");

@@ -21,8 +21,11 @@
 #define MIN_PAUSE_MS	1000
 #define MAX_PAUSE_MS	30000
 
-/* Interval at which the worker looks for changes.  DROP DATABASE gives it five seconds to exit. */
+/* Interval at which the worker looks for changes. */
 #define POLL_MS			250
+
+/* How long the worker keeps trying once a command waits for its database.  Such a command waits for five seconds. */
+#define LAST_ATTEMPTS_MS	2000
 
 /* Interval at which a session looks for entries without a worker. */
 #define SESSION_POLL_MS	1000
@@ -33,6 +36,7 @@
 PGDLLEXPORT void htable_redo_retry_main(Datum database);
 
 static bool is_worker = false;
+static int64 leaves_at = 0;		/* When the worker must exit for such a command, or 0. */
 
 /* Takes the lock that keeps a database's worker single, or returns false.  It is independent of transactions. */
 static bool
@@ -63,7 +67,7 @@ htable_redo_has_worker(Oid database)
 bool
 htable_redo_start_worker(Oid database)
 {
-	return htable_start_finisher("htable_redo_retry_main", database, -1, NULL);
+	return htable_start_finisher("htable_redo_retry_main", database, 1, NULL);
 }
 
 /* Returns the ID of a slot's entry if it needs a worker, or else 0. */
@@ -72,7 +76,7 @@ abandoned_id(const HtableRedoSlot *slot)
 {
 	int64		id = htable_redo_slot_id(slot);
 
-	return slot->is_abandoned && slot->keys.nranges > 0 ? id : 0;
+	return slot->is_abandoned && !htable_redo_slot_is_inherited(slot) ? id : 0;
 }
 
 /* Returns the sum of the IDs that need this database's worker.  It changes when an entry comes or goes. */
@@ -135,14 +139,14 @@ make_pass(uint32 number, bool logs)
 		const HtableRedoSlot *slot = &shared->slots[(number + i) % nslots];
 		ErrorData  *error;
 
-		if ((replay.id = abandoned_id(slot)) == 0 || slot->database != MyDatabaseId)
+		if ((replay.id = abandoned_id(slot)) == 0 || slot->database != MyDatabaseId ||
+			htable_instant_now() < htable_redo_failures(replay.id).retries_at)
 			continue;
-		htable_redo_worker_poll();
 		error = htable_attempt(replay_entry, &replay, true);
 		if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 			return;
 		if (error != NULL)
-			htable_redo_record_failure(replay.id, error->sqlerrcode, htable_redo_error_text(error), NULL);
+			htable_redo_record_failure(replay.id, error->sqlerrcode, htable_redo_error_text(error), 0, NULL);
 		if (logs && (error != NULL || replay.error != NULL))
 			ereport(LOG_SERVER_ONLY,
 					(errmsg("could not finish incomplete commit %lld: %s", (long long) replay.id,
@@ -169,11 +173,16 @@ htable_redo_worker_poll(void)
 	if (LockAcquire(&tag, RowExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL)
 	{
 		LockRelease(&tag, RowExclusiveLock, true);
+		leaves_at = 0;
 		return;
 	}
+	if (leaves_at == 0)
+		leaves_at = htable_instant_now() + LAST_ATTEMPTS_MS;
+	if (htable_instant_now() < leaves_at)
+		return;
 	error_context_stack = NULL;
-	ereport(LOG, (errmsg("leaving database %u to a command that drops, copies or alters it", MyDatabaseId),
-				  errdetail("The database may have incomplete commits.")));
+	ereport(WARNING, (errmsg("leaving database %u to a command that drops, copies or alters it", MyDatabaseId),
+					  errdetail("If it is dropped, HBase will not get the rows of its incomplete commits.")));
 	/* The successor connects when that command has ended. */
 	unlock_worker(MyDatabaseId);
 	(void) htable_redo_start_worker(MyDatabaseId);
@@ -186,40 +195,41 @@ wake_worker(void)
 	SetLatch(MyLatch);
 }
 
-/* Makes passes until no entry is left.  A new entry ends a pause. */
+/* Makes a pass, and then pauses until an entry comes or goes, or a command waits for the database. */
 static void
-retry_until_done(void)
+make_pass_and_pause(uint32 number)
 {
-	int			pause = MIN_PAUSE_MS;
+	int64		sum = sum_of_abandoned_ids();
+	int64		until;
 
-	for (uint32 number = 1; sum_of_abandoned_ids() != 0; number++)
+	SetCurrentStatementStartTimestamp();
+	StartTransactionCommand();
+	compat_disable_transaction_timeout();
+	/* A lasting failure is logged ever more rarely. */
+	make_pass(number, (number & (number - 1)) == 0);
+	start_other_workers();
+	CommitTransactionCommand();
+	until = htable_instant_now() + Min(MIN_PAUSE_MS << Min(number - 1, 10), MAX_PAUSE_MS);
+	while (sum != 0 && sum == sum_of_abandoned_ids() && htable_instant_now() < until)
 	{
-		int64		sum = sum_of_abandoned_ids();
-
-		SetCurrentStatementStartTimestamp();
-		StartTransactionCommand();
-		compat_disable_transaction_timeout();
-		/* A lasting failure is logged ever more rarely. */
-		make_pass(number, (number & (number - 1)) == 0);
-		start_other_workers();
-		CommitTransactionCommand();
-		for (int64 until = htable_instant_now() + pause; htable_instant_now() < until && sum == sum_of_abandoned_ids();)
-		{
-			htable_host_sleep(POLL_MS);
-			htable_redo_worker_poll();
-		}
-		pause = Min(2 * pause, MAX_PAUSE_MS);
+		htable_host_sleep(POLL_MS);
+		htable_redo_worker_poll();
+		if (leaves_at != 0)
+			break;
 	}
 }
 
+/* The finisher's ID is the number of its pass.  Each pass has a new process, which has the database's settings. */
 void
 htable_redo_retry_main(Datum database)
 {
+	uint32		number;
+
 	/* The lock comes first, so that sessions start no further workers while this one waits to connect. */
 	if (!lock_worker(DatumGetObjectId(database)))
 		return;
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
-	(void) htable_finisher_begin(database);
+	number = (uint32) htable_finisher_begin(database);
 	if (htable_redo_shared() == NULL)
 		return;
 	htable_redo_search(true);
@@ -227,12 +237,14 @@ htable_redo_retry_main(Datum database)
 	CommitTransactionCommand();
 	is_worker = true;
 	enable_timeout_every(RegisterTimeout(USER_TIMEOUT, wake_worker), GetCurrentTimestamp(), POLL_MS);
-	/* The worker for an entry that came just before the lock was released has not got the lock. */
+	/* The lock is released before the last look, since the worker for a new entry exits if it is taken. */
 	do
 	{
-		retry_until_done();
+		make_pass_and_pause(number++);
 		unlock_worker(MyDatabaseId);
-	} while (sum_of_abandoned_ids() != 0 && lock_worker(MyDatabaseId));
+	} while (sum_of_abandoned_ids() != 0 &&
+			 (leaves_at != 0 || !htable_start_finisher("htable_redo_retry_main", MyDatabaseId, number, NULL)) &&
+			 lock_worker(MyDatabaseId));
 }
 
 /* ---- sessions ---- */

@@ -2,17 +2,18 @@
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableNode qw(eventually);
-use HTableTest qw(messages_of now_ms);
+use HTableTest qw(messages_of now_ms sqlstate_of);
 use HTableUnsent;
-use HTableUtils qw(outcome state_of);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('stranded', bare => 1);
-my $u = HTableUnsent->new($t);
+my $u = HTableUnsent->new($t, wal_keep_size => '1GB');
 my $pg = $u->{pg};
 my %settings = HTableUnsent::SETTINGS;
 
@@ -42,12 +43,29 @@ is(state_of($pg->session('doomed'), 'DROP SERVER hbase CASCADE'), '55006', 'DROP
 $pg->session('doomed')->do('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
 is(state_of($pg->db, 'DROP DATABASE doomed'), '', 'the worker does not hold up DROP DATABASE');
 
+$pg->run('CREATE DATABASE doomed');
+my $late = $u->declare($pg->session('doomed'));
+$pg->db->do('DROP DATABASE doomed', { pg_async => PG_ASYNC });
+eventually(sub { $late->selectrow_array(q{SELECT count(*) FROM pg_locks WHERE classid = 'pg_database'::regclass}) });
+$u->transfer($late);
+$late->disconnect;
+is(sqlstate_of($pg->{db}, sub { $pg->{db}->pg_result }), '55006', 'a COMMIT cannot slip in behind that check');
+$pg->run('ALTER DATABASE doomed ALLOW_CONNECTIONS false');
+$pg->stop;
+$u->refuse(0);
+$pg->start;
+is(state_of($pg->db, 'DROP DATABASE doomed') . $u->stored, 'debit credit', 'a closed database is searched, too');
+$u->refuse(1);
+
 # ---- copies ----
 
-my $older = $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -h $pg->{home}", %settings);
+my ($older, $delayed) =
+	map { $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -h $pg->{home}", %settings) } 1, 2;
 $older->start;
+my $first = $u->{key} + 1;
 $u->transfer for 1 .. 3;
-my $lsn = $pg->value('SELECT pg_current_wal_flush_lsn()');
+my $lsn = $pg->value(q{SELECT pg_create_restore_point('target')});
+$pg->run('SELECT pg_switch_wal()');
 eventually(sub { $older->value("SELECT pg_last_wal_replay_lsn() >= '$lsn'") });
 # A standby does not wait for an entry in its first second.
 eventually(sub { $older->value(q{SELECT min(age) > '1 s' FROM htable_incomplete_commits}) });
@@ -55,7 +73,13 @@ my $began = now_ms();
 like(messages_of($older->db, 'TABLE credit UNION ALL TABLE credit'), qr/may lack rows/, 'a standby warns');
 cmp_ok(now_ms() - $began, '<', 20_000, '... after one wait for all entries');
 
-my %copies = ('a base backup' => $pg->base_backup(%settings));
+my %copies = ('a base backup' => $pg->base_backup(%settings), 'a point-in-time recovery' => $delayed);
+$delayed->shell('echo recovery_target_name = target >>data/postgresql.conf') or die "no target was set\n";
+$delayed->start;
+eventually(sub { $delayed->value('SELECT pg_get_wal_replay_pause_state()') eq 'paused' });
+$delayed->run('SELECT pg_promote()');
+$delayed->stop;
+$older->stop;
 $pg->save;
 $pg->stop;
 $copies{'a copied directory'} = $pg->sibling("cp -a $pg->{home}/data data", %settings);
@@ -66,8 +90,8 @@ for my $name (sort keys %copies)
 {
 	my $copy = $copies{$name};
 	$copy->start;
-	is(outcome($copy->db, 'SELECT count(*) FROM credit WHERE k > $$104$$') . ' ' . $u->stored, '0 debit',
-		"$name sends nothing, and blocks no read");
+	like(messages_of($copy->db, 'TABLE credit') . $u->stored, qr/^WARNING: .*may lack rows.*\ndebit$/s,
+		"$name sends nothing, and a read only warns");
 	is($copy->value(q{SELECT count(*) FROM htable_incomplete_commits WHERE obstacle ~ 'copied or restored'}), 3,
 		'... and lists the entries');
 	$copy->session->do('TABLE credit');
@@ -77,12 +101,14 @@ like(messages_of($copies{'a base backup'}->db, 'DROP SERVER hbase CASCADE') . $u
 	qr/^(?!.*ERROR).*can no longer be finished.*debit$/s, 'a copy may drop its server, with a warning');
 $pg->run('SELECT htable_commit_finish((SELECT min(id) FROM htable_incomplete_commits))',
 	'SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
-is($pg->value(q{SELECT count(*) FROM credit WHERE k > '104'}) . $u->entries, '10',
+is($pg->value("SELECT count(*) FROM credit WHERE k >= '$first'") . $u->entries, '10',
 	'an operator finishes or forgets them');
 
+$older->shell(q{chmod -R u+r data; echo "primary_conninfo = ''" >>data/postgresql.auto.conf}) or die "no chmod\n";
+$older->start;
 $older->run('SELECT pg_promote()');
 $older->session;
-ok(eventually(sub { $u->stored eq 'debit credit' }), 'a promoted standby sends them by itself');
+ok(eventually(sub { $u->stored eq 'debit credit' }), 'a promoted standby sends them by itself, also after chmod');
 
 $u->refuse(1);
 $u->transfer;

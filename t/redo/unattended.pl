@@ -14,7 +14,7 @@ use HTableUtils qw(outcome state_of);
 use Test::More;
 
 my $t = HTableTest->begin('unattended', bare => 1);
-my $u = HTableUnsent->new($t, max_connections => 12, max_worker_processes => 4, max_wal_senders => 0,
+my $u = HTableUnsent->new($t, max_connections => 12, max_worker_processes => 4, max_wal_senders => 1,
 	max_logical_replication_workers => 0, autovacuum_max_workers => 1);
 my $pg = $u->{pg};
 my $workers = q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'htable_fdw finisher'};
@@ -45,21 +45,24 @@ like(outcome($pg->db, q{SELECT age BETWEEN '1 s' AND '1 h', last_error FROM htab
 $pg->run('CREATE ROLE stranger');
 is($pg->value('SET LOCAL ROLE stranger; SELECT count(last_error) FROM htable_commit_attempts('
 	. $pg->value('SELECT id FROM htable_incomplete_commits') . ')'), 0, '... but not to other roles');
-$pg->set(read_only => 'on');
-eventually(sub { $pg->value('SELECT last_error FROM htable_incomplete_commits') =~ /read_only/ });
-$u->refuse(0);
-my $before = attempts();
-eventually(sub { attempts() > $before });
-is($u->stored, 'debit', 'the worker obeys read_only');
-$pg->set(read_only => undef);
-arrives('... and sends the rest by itself afterwards');
+for my $object ('SYSTEM', 'DATABASE app')
+{
+	$u->refuse(1);
+	$u->transfer if $object ne 'SYSTEM';
+	$pg->run("ALTER $object SET htable_fdw.read_only = on", 'SELECT pg_reload_conf()');
+	eventually(sub { $pg->value('SELECT last_error FROM htable_incomplete_commits') =~ /read_only/ });
+	$u->refuse(0);
+	my $before = attempts();
+	eventually(sub { attempts() > $before });
+	is($u->stored, 'debit', "the worker obeys read_only of the $object");
+	$pg->run("ALTER $object RESET htable_fdw.read_only", 'SELECT pg_reload_conf()');
+	arrives('... and sends the rest by itself afterwards');
+}
 ok(eventually(sub { $pg->value($workers) == 0 }), 'it exits when it is done');
 
 $pg->run('CREATE DATABASE second');
 $u->declare($pg->session('second'));
-ok($pg->shell('chmod -R u+r data'), 'the times of the files change');
 strand_and_crash($pg->session('second'));
-ok($pg->shell('chmod -R u+r data'), '... also before a restart');
 admin();
 arrives('after a crash, one connection to another database suffices');
 
@@ -72,6 +75,22 @@ is($u->stored, 'debit credit', 'without a free process, a new session of the dat
 $pg->run('ALTER SYSTEM RESET max_worker_processes');
 $pg->stop;
 $pg->start;
+
+$pg->run(q{ALTER SYSTEM SET synchronous_standby_names = 'absent'}, 'SELECT pg_reload_conf()');
+my $committer = $pg->session;
+eventually(sub { $committer->selectrow_array('SHOW synchronous_standby_names') });
+$pg->run('CHECKPOINT');
+$committer->do($u->transfer_sql, { pg_async => PG_ASYNC });
+my $waiting = q{FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND backend_type};
+eventually(sub { $pg->value("SELECT pg_cancel_backend(pid) $waiting = 'client backend'") });
+$committer->pg_result;
+eventually(sub { $pg->value("SELECT pid $waiting = 'htable_fdw finisher'") });
+is(state_of($pg->db, q{SET LOCAL lock_timeout = '30s'; SELECT htable_commit_forget(id) FROM htable_incomplete_commits}),
+	'', 'a worker that waits for a standby does not keep an operator from forgetting the COMMIT');
+$pg->run('ALTER SYSTEM RESET synchronous_standby_names', 'SELECT pg_reload_conf()');
+eventually(sub { $pg->value($workers) == 0 });
+is($u->stored, '', '... and then sends nothing');
+$committer->disconnect;
 
 # ---- an outage of one table ----
 
@@ -109,7 +128,7 @@ is(state_of($pg->db, "UPDATE debit SET note = 'free' WHERE k = '$u->{key}'"), ''
 	"an unavailable table does not keep back the COMMIT's other table");
 
 my @readers = map { $pg->session } 1 .. 5;
-$before = attempts();
+my $before = attempts();
 $_->do("SELECT FROM credit WHERE k = '$u->{key}'", { pg_async => PG_ASYNC }) for @readers;
 eventually(sub { serve(\&lose); !grep { !$_->pg_ready } @readers });
 my @states = map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } @readers;
