@@ -9,8 +9,8 @@
  * That record is not flushed: each later write to HBase flushes the WAL, and until then a replay changes nothing.
  *
  * No snapshot needs a sent entry.  So its tuples lose their xmin, as in heap_abort_speculative, and are dead at once:
- * no open transaction keeps VACUUM from removing them, and that conflicts with no query on a standby.  Only the reuse of
- * emptied index pages still does, which large entries cause in the TOAST table's index.
+ * no open transaction keeps VACUUM from removing them, and that conflicts with no query on a standby.  Only the reuse
+ * of emptied index pages still does, which large entries cause in the TOAST table's index.
  */
 #include "redo.h"
 
