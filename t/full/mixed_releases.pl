@@ -34,8 +34,14 @@ sub install
 	my $build = $ENV{ 'HTABLE_RELEASE_' . $version =~ tr/./_/r };
 	my %from = ($lib => $build ? "$build/lib" : $lib,
 		"$share/extension" => ($build ? "$build/share" : $share) . '/extension');
-	system('cp', '--remove-destination', glob("'$from{$_}/htable_*'"), copied($_)) == 0 or die "cp: $?\n"
-		for keys %from;
+
+	# A background worker may load the library at any moment, so each file is renamed into place.
+	for my $target (keys %from)
+	{
+		my $staged = File::Temp->newdir(DIR => copied($target));
+		system('cp', glob("'$from{$target}/htable_*'"), "$staged") == 0 or die "cp: $?\n";
+		rename $_, copied($target) . s{.*/}{/}r or die "$_: $!\n" for glob "'$staged/*'";
+	}
 	return;
 }
 
