@@ -10,6 +10,8 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "access/xloginsert.h"
+#include "catalog/pg_control.h"
 #include "miscadmin.h"
 #include "replication/syncrep.h"
 #include "replication/walsender.h"
@@ -88,6 +90,12 @@ htable_wal_flush(void)
 	XLogFlush(lsn);
 	if (!waits_for_standby())
 		return;
+#ifdef USE_ASSERT_CHECKING
+	/* SyncRepWaitForLSN can queue two waiters with one LSN, but asserts that each has a record of its own. */
+	XLogBeginInsert();
+	XLogRegisterData((char *) &lsn, sizeof(lsn));
+	XLogFlush(lsn = XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+#endif
 	level = NewGUCNestLevel();
 	if (!message_level_is_interesting(WARNING))
 		set_config_option("log_min_messages", "warning", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);

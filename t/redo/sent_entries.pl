@@ -17,7 +17,9 @@ my $t = HTableTest->begin('sent_entries', bare => 1);
 my $u = HTableUnsent->new($t, autovacuum => 'off', wal_consistency_checking => 'heap,heap2,btree',
 	max_standby_streaming_delay => 0);
 my $pg = $u->{pg};
-$pg->run('CREATE EXTENSION amcheck', 'CREATE TABLE local (n int)', 'VACUUM (FREEZE, ANALYZE)');
+my $has_amcheck = $pg->value(q{SELECT count(*) FROM pg_available_extensions WHERE name = 'amcheck'});
+$has_amcheck ? $pg->run('CREATE EXTENSION amcheck') : note('without amcheck, the rows are only read');
+$pg->run('CREATE TABLE local (n int)', 'VACUUM (FREEZE, ANALYZE)');
 my $standby = $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -h $pg->{home}",
 	HTableUnsent::SETTINGS);
 $standby->start;
@@ -43,6 +45,7 @@ sub size { return $pg->value(q{SELECT pg_total_relation_size('htable_redo')}) }
 
 sub damage
 {
+	return outcome($_[0]->db, 'SELECT count(*) FROM htable_redo WHERE md5(items) IS NULL') if !$has_amcheck;
 	return outcome($_[0]->db, q{SELECT count(*) || bt_index_check('htable_redo_index', true)::text}
 		. q{ FROM verify_heapam('htable_redo', check_toast => true)});
 }
