@@ -289,9 +289,6 @@ extern void htable_redo_replay(HtableRedoReplay *replay);
 /* Gives up the rest of an entry.  Returns false if it has been sent. */
 extern bool htable_redo_forget(int64 id);
 
-/* Error context callback for the work on an entry, whose ID is at `arg`. */
-extern void htable_redo_error_context(void *arg);
-
 /* Returns an error's message and detail as one text. */
 extern char *htable_redo_error_text(const ErrorData *error);
 

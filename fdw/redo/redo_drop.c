@@ -81,6 +81,7 @@ send_before_drop(Oid database, bool drops_all)
 					(errmsg("incomplete commit %lld can no longer be finished", (long long) id),
 					 errdetail("It is older than this copy of the data directory, and has not been sent from here.")));
 			htable_redo_free_slot(id);
+			continue;
 		}
 		error = htable_attempt(await_whole_entry, &id, true);
 		if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)

@@ -164,8 +164,8 @@ send_rest(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *entry
 							   rest.nrefused == rest.nrows ? now + pause : 0, keys);
 }
 
-void
-htable_redo_error_context(void *arg)
+static void
+replay_error_context(void *arg)
 {
 	long long	id = *(int64 *) arg;
 
@@ -190,7 +190,7 @@ wait_for_standby(void)
 static bool
 end_entry(HtableRedoReplay *replay, bool sends)
 {
-	ErrorContextCallback context = {error_context_stack, htable_redo_error_context, &replay->id};
+	ErrorContextCallback context = {error_context_stack, replay_error_context, &replay->id};
 	Relation	table = htable_redo_open(AccessShareLock);
 	const HtableRedoEntry *entry;
 	bool		is_unsent;

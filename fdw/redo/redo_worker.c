@@ -38,11 +38,17 @@ PGDLLEXPORT void htable_redo_retry_main(Datum database);
 static bool is_worker = false;
 static int64 leaves_at = 0;		/* When the worker must exit for such a command, or 0. */
 
+static LOCKTAG
+worker_lock_tag(Oid database)
+{
+	return htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
+}
+
 /* Takes the lock that keeps a database's worker single, or returns false.  It is independent of transactions. */
 static bool
 lock_worker(Oid database)
 {
-	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
+	LOCKTAG		tag = worker_lock_tag(database);
 
 	return LockAcquire(&tag, ExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL;
 }
@@ -50,7 +56,7 @@ lock_worker(Oid database)
 static void
 unlock_worker(Oid database)
 {
-	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
+	LOCKTAG		tag = worker_lock_tag(database);
 
 	LockRelease(&tag, ExclusiveLock, true);
 }
@@ -270,7 +276,7 @@ start_workers(void *arg)
 static bool
 serve_at_connection(void *arg)
 {
-	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_REDO, MyDatabaseId, HTABLE_REDO_WORKER_LOCK);
+	LOCKTAG		tag = worker_lock_tag(MyDatabaseId);
 
 	if (htable_redo_shared() != NULL)
 		htable_redo_search(false);
@@ -285,7 +291,6 @@ htable_redo_ensure_workers(void)
 	static TimestampTz checked_at = 0;
 	TimestampTz now = GetCurrentTransactionStartTimestamp();
 	bool		is_first = checked_at == 0;
-	bool		is_connecting = IsInitProcessingMode() && MyBackendType == B_BACKEND;
 	ErrorData  *error = NULL;
 
 	if (likely(!TimestampDifferenceExceeds(checked_at, now, SESSION_POLL_MS)) || !IsUnderPostmaster ||
@@ -294,17 +299,19 @@ htable_redo_ensure_workers(void)
 		(MyBgworkerEntry != NULL && strcmp(MyBgworkerEntry->bgw_name, HTABLE_FINISHER_NAME) == 0))
 		return;
 	checked_at = now;
-	if (is_connecting)
+	if (IsInitProcessingMode() && MyBackendType == B_BACKEND)
 	{
 		enable_timeout_after(STATEMENT_TIMEOUT, CONNECTION_PATIENCE_MS);
 		error = htable_attempt(serve_at_connection, NULL, true);
 		disable_timeout(STATEMENT_TIMEOUT, false);
 		QueryCancelPending = false;
+		if (error != NULL)
+			error = htable_attempt(start_workers, NULL, true);
 	}
 	/* The first call attaches to shared memory, whose failure must not fail an unrelated transaction. */
-	if (is_connecting ? error != NULL : is_first)
+	else if (is_first)
 		error = htable_attempt(start_workers, NULL, true);
-	else if (!is_connecting)
+	else
 		(void) start_workers(NULL);
 	if (error != NULL)
 		ereport(LOG_SERVER_ONLY, (errmsg("could not look for incomplete commits: %s", error->message)));
