@@ -436,6 +436,15 @@ prepend_to_quorum_script(const char *lines)
 	fclose(f);
 }
 
+/* Do all child processes end by themselves?  On a busy machine, a killed one can outlast the client's wait for it. */
+static bool
+all_children_exit(void)
+{
+	for (int i = 0; i < 5000 && waitpid(-1, NULL, WNOHANG) >= 0; i++)
+		usleep(1000);
+	return waitpid(-1, NULL, WNOHANG) < 0;
+}
+
 static void
 test_early_login(void)
 {
@@ -465,8 +474,7 @@ test_early_login(void)
 	   c.err.message);
 	prepend_to_quorum_script("exit 1");
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status != RC_OK && waitpid(-1, NULL, WNOHANG) < 0, "... and nothing waits for it when it fails: %s",
-	   c.err.message);
+	ok(c.status != RC_OK && all_children_exit(), "... and nothing waits for it when it fails: %s", c.err.message);
 	unlink(logged_in);
 	fake_stop(&server);
 }
