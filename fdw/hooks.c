@@ -29,6 +29,7 @@ static struct
 	compat_relation_hook_type relation_info;
 	set_join_pathlist_hook_type join_paths;
 	create_upper_paths_hook_type upper_paths;
+	ExecutorCheckPerms_hook_type check_permissions;
 	ExecutorStart_hook_type executor_start;
 	ExecutorRun_hook_type executor_run;
 	ExecutorEnd_hook_type executor_end;
@@ -77,6 +78,23 @@ on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, Re
 }
 
 /* ---- the executor ---- */
+
+/* COPY calls this hook, too. */
+static bool
+on_check_permissions(COMPAT_CHECK_PERMS_PARAMS)
+{
+	ListCell   *lc;
+
+	foreach(lc, permissions)
+	{
+		const CompatPermission *needed = lfirst(lc);
+
+		if (!htable_redo_may_select(needed->relid, needed->selectedCols,
+									OidIsValid(needed->checkAsUser) ? needed->checkAsUser : GetUserId(), raises))
+			return false;
+	}
+	return next.check_permissions == NULL || next.check_permissions(COMPAT_CHECK_PERMS_ARGS);
+}
 
 static bool
 may_recheck_foreign_rows(const PlannedStmt *statement)
@@ -180,19 +198,22 @@ static void
 on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtilityContext context, ParamListInfo params,
 		   QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
-	HtableIndexCommand *command = htable_index_command_parse(plan->utilityStmt);
+	HtableIndexCommand *command = htable_index_command_open(plan->utilityStmt, context == PROCESS_UTILITY_TOPLEVEL);
+	bool		sets_schema = IsA(plan->utilityStmt, AlterObjectSchemaStmt);
 
 	if (IsA(plan->utilityStmt, DropdbStmt))
 		htable_redo_before_drop_database(((DropdbStmt *) plan->utilityStmt)->dbname);
 	if (command != NULL)
 	{
 		plan = copyObject(plan);
-		plan->utilityStmt = htable_index_command_begin(command, context == PROCESS_UTILITY_TOPLEVEL);
+		plan->utilityStmt = htable_index_command_begin(command);
 	}
 	if (plan->utilityStmt != NULL)
 		next.utility(plan, sql, read_only_tree, context, params, environment, dest, completion);
 	if (command != NULL)
 		htable_index_command_end(command, sql);
+	if (sets_schema)
+		htable_indexes_after_set_schema((const AlterObjectSchemaStmt *) plan->utilityStmt);
 }
 
 static void
@@ -220,6 +241,8 @@ htable_hooks_install(void)
 	set_join_pathlist_hook = on_join_paths;
 	next.upper_paths = create_upper_paths_hook;
 	create_upper_paths_hook = on_upper_paths;
+	next.check_permissions = ExecutorCheckPerms_hook;
+	ExecutorCheckPerms_hook = on_check_permissions;
 	next.executor_start = ExecutorStart_hook != NULL ? ExecutorStart_hook : standard_ExecutorStart;
 	ExecutorStart_hook = on_executor_start;
 	next.executor_run = ExecutorRun_hook != NULL ? ExecutorRun_hook : standard_ExecutorRun;

@@ -157,9 +157,13 @@ static void
 refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
 {
 	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	Oid			relid = htable_indexed_foreign_table(htable_server_for_use(text_to_cstring(PG_GETARG_TEXT_PP(0))), table_name, InvalidOid);
+	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	Oid			relid;
 
-	htable_refuse_if_indexes_in_doubt(table_name);
+	htable_session_own(connection);
+	relid = htable_table_with_other_index(connection, table_name, InvalidOid);
+	htable_refuse_if_indexes_in_doubt(htable_session_server(connection), table_name);
+	htable_session_release_owned(connection);
 	if (!OidIsValid(relid))
 		return;
 	relation_close(htable_open_relation(relid), NoLock);

@@ -140,7 +140,8 @@ typedef enum HtableLockClass
 	HTABLE_LOCK_CLASS_TABLE = 9,	/* A whole HBase table; see table_lock.c. */
 	HTABLE_LOCK_CLASS_JOURNAL = 16, /* An entry of the commit journal, or the recovery of its slots. */
 	HTABLE_LOCK_CLASS_FINISHER = 17,	/* Lets only one session at a time start a worker for a commit. */
-	HTABLE_LOCK_CLASS_REDO = 18 /* An entry of htable_redo, or a task on that table. */
+	HTABLE_LOCK_CLASS_REDO = 18,	/* An entry of htable_redo, or a task on that table. */
+	HTABLE_LOCK_CLASS_INDEX_NAME = 19	/* A name that an index of a foreign table is about to get. */
 } HtableLockClass;
 
 /* Returns the tag of an advisory lock.  With InvalidOid as `database`, the lock applies to all databases. */

@@ -411,6 +411,17 @@ compat_disable_transaction_timeout(void)
 #define COMPAT_EXECUTOR_RUN_ARGS	queryDesc, direction, count, execute_once
 #endif
 
+/* Parameters of ExecutorCheckPerms_hook.  PostgreSQL 16 moved the privileges out of the range table. */
+#if PG_VERSION_NUM >= 160000
+#define COMPAT_CHECK_PERMS_PARAMS	List *range_table, List *permissions, bool raises
+#define COMPAT_CHECK_PERMS_ARGS		range_table, permissions, raises
+typedef RTEPermissionInfo CompatPermission;
+#else
+#define COMPAT_CHECK_PERMS_PARAMS	List *permissions, bool raises
+#define COMPAT_CHECK_PERMS_ARGS		permissions, raises
+typedef RangeTblEntry CompatPermission;
+#endif
+
 /* Calls build_expression_pathkey.  PostgreSQL 16 removed its argument nullable_relids. */
 static inline List *
 compat_build_expression_pathkey(PlannerInfo *root, Expr *expr, Oid opno, Relids rel, bool create)

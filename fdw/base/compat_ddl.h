@@ -130,8 +130,17 @@ compat_lock_is_held(const LOCKTAG *tag, LOCKMODE mode)
 /* PostgreSQL 16 merged the functions that check ownership. */
 #if PG_VERSION_NUM >= 160000
 #define compat_owns_database(database)	object_ownercheck(DatabaseRelationId, database, GetUserId())
+#define compat_owns_schema(schema)		object_ownercheck(NamespaceRelationId, schema, GetUserId())
 #else
 #define compat_owns_database(database)	pg_database_ownercheck(database, GetUserId())
+#define compat_owns_schema(schema)		pg_namespace_ownercheck(schema, GetUserId())
+#endif
+
+/* PostgreSQL 17 added the privilege MAINTAIN. */
+#if PG_VERSION_NUM >= 170000
+#define compat_may_maintain(relid)		(pg_class_aclcheck(relid, GetUserId(), ACL_MAINTAIN) == ACLCHECK_OK)
+#else
+#define compat_may_maintain(relid)		false
 #endif
 
 /* PostgreSQL 18 added UNIQUE (... WITHOUT OVERLAPS). */

@@ -157,6 +157,7 @@ htable_bulk_check_table(HtableConnection *connection, const char *table_name, co
 	}
 	if (is_phoenix_table)
 		check_phoenix_allows_bulk_load(connection, table_name);
+	htable_refuse_other_indexes(connection, table_name, InvalidOid);
 }
 
 /* ---- families ---- */

@@ -144,6 +144,7 @@ htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List
 	const ListCell *lc;
 
 	item.replaced = htable_text_bytes(htable_session_user(apply->connection));
+	item.newest_marker = (int64) htable_cluster_of(apply->connection, apply->table_name)->id;
 	foreach(lc, rows)
 	{
 		const HtableRowChange *row = lfirst(lc);

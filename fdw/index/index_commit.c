@@ -8,6 +8,7 @@
  */
 #include "maintain.h"
 
+#include "utils/inval.h"
 #include "utils/memutils.h"
 
 /* How far the clock may be set back.  Readers use deleted entries for twice as long (source/index_stage.c). */
@@ -23,6 +24,7 @@ static struct
 	MemoryContext context;
 	List	   *sets;
 	List	   *tables_in_doubt;	/* HtableIndexTables, including those of rolled-back subtransactions. */
+	bool		distrusts_stored_entries;
 }			xact;
 
 static MemoryContext
@@ -33,16 +35,43 @@ switch_to_transaction(void)
 	return MemoryContextSwitchTo(xact.context);
 }
 
+/* Returns the foreign table whose indexes the buffered changes need, or InvalidOid.  Raises 0A000 for any others. */
+static Oid
+find_indexed_table(HtableConnection *connection, const HtablePending *pending)
+{
+	const char *table_name = htable_pending_table_name(pending);
+	Oid			indexed = InvalidOid;
+	bool		has_writes = false;
+	Oid			writer;
+
+	for (int i = 0; htable_pending_writer_row_delta(pending, i, &writer, &(double) {0}); i++)
+	{
+		has_writes |= OidIsValid(writer);
+		indexed = htable_has_own_indexes(writer, table_name) ? writer : indexed;
+	}
+	if (!has_writes)
+		return InvalidOid;
+	/* The transaction may have replaced the foreign table.  A build has checked only the changes of its own server. */
+	if (!OidIsValid(indexed))
+		indexed = htable_table_with_other_index(connection, table_name, InvalidOid);
+	if (OidIsValid(indexed) && GetForeignServerIdByRelId(indexed) != htable_session_server(connection))
+		indexed = InvalidOid;
+	htable_refuse_other_indexes(connection, table_name, indexed);
+	return indexed;
+}
+
 HtableIndexSet *
 htable_indexes_begin_commit(HtableConnection *connection, HtablePending *pending)
 {
 	MemoryContext caller;
 	HtableIndexSet *set;
+	Oid			relid;
 
-	if (likely(htable_indexed_tables() == NIL))
+	AcceptInvalidationMessages();
+	if (likely(htable_indexed_tables() == NIL) || !OidIsValid(relid = find_indexed_table(connection, pending)))
 		return NULL;
 	caller = switch_to_transaction();
-	set = htable_index_set_find(connection, htable_pending_table_name(pending));
+	set = htable_index_set_of_table(connection, relid);
 	if (set != NULL)
 		xact.sets = lappend(xact.sets, set);
 	/* Conditions cannot replace locks here, since they cover only the written cells. */
@@ -50,6 +79,13 @@ htable_indexes_begin_commit(HtableConnection *connection, HtablePending *pending
 		htable_lock_whole_table_at_commit(pending);
 	MemoryContextSwitchTo(caller);
 	return set;
+}
+
+void
+htable_distrust_stored_entries(void)
+{
+	MemoryContextSwitchTo(switch_to_transaction());
+	xact.distrusts_stored_entries = true;
 }
 
 void
@@ -67,9 +103,9 @@ htable_indexes_add_change(HtableIndexSet *set, rc_bytes key, const rc_row *store
 			continue;
 		old = htable_entry_of_row(set, each->index, key, stored, NULL, false);
 		new = htable_entry_of_row(set, each->index, key, stored, net, true);
-		if (rc_bytes_equal(old.key, new.key))
+		if (rc_bytes_equal(old.key, new.key) && !xact.distrusts_stored_entries)
 			continue;
-		if (old.key.len > 0)
+		if (old.key.len > 0 && !rc_bytes_equal(old.key, new.key))
 			htable_entry_enqueue(set, &each->obsolete, old.key, newest);
 		if (new.key.len > 0)
 			htable_entry_put(set, each, new.key, Max(now, Min(newest, now + MAX_CLOCK_STEP_MS) + 1));
@@ -154,7 +190,7 @@ htable_indexes_before_late_changes(HtableIndexSet *set, const rc_bytes *keys, rc
 
 /* ---- created and dropped indexes ---- */
 
-void
+HtableIndexTable *
 htable_drop_index_table_if_unused(Oid relid, Oid userid, const HtableIndexDefinition *definition)
 {
 	MemoryContext caller = switch_to_transaction();
@@ -162,10 +198,11 @@ htable_drop_index_table_if_unused(Oid relid, Oid userid, const HtableIndexDefini
 	const char *indexed = (const char *) htable_mapping_name(htable_table_options(relid)->table_name).data;
 
 	*table = (HtableIndexTable) {
-		GetForeignServerIdByRelId(relid), userid, indexed, htable_index_table_name(indexed, definition)
+		GetForeignServerIdByRelId(relid), userid, indexed, htable_index_table_name(indexed, definition), relid
 	};
 	xact.tables_in_doubt = lappend(xact.tables_in_doubt, table);
 	MemoryContextSwitchTo(caller);
+	return table;
 }
 
 List *
@@ -178,13 +215,17 @@ htable_take_index_tables_in_doubt(void)
 }
 
 void
-htable_refuse_if_indexes_in_doubt(const char *table_name)
+htable_refuse_if_indexes_in_doubt(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
 	foreach(lc, xact.tables_in_doubt)
 	{
-		if (strcmp(((HtableIndexTable *) lfirst(lc))->indexed_table, table_name) == 0)
+		const HtableIndexTable *table = lfirst(lc);
+		HtableCluster cluster = htable_cluster_of_server(serverid);
+
+		if (strcmp(table->indexed_table, table_name) == 0 &&
+			htable_compare_cluster(&cluster, table->serverid) != HTABLE_OTHER_CLUSTER)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot change HBase table \"%s\" at once after a change of its indexes",
@@ -192,6 +233,11 @@ htable_refuse_if_indexes_in_doubt(const char *table_name)
 					 errdetail("ROLLBACK would restore the indexes, but not the table."),
 					 errhint("End the transaction first.")));
 	}
+	if (htable_rollback_would_restore_indexes(serverid, table_name))
+		ereport(WARNING,
+				(errmsg("ROLLBACK would restore indexes that lack this change of HBase table \"%s\"",
+						htable_host_text(table_name)),
+				 errhint("If the transaction does not commit, run REINDEX on the foreign table that it has dropped.")));
 }
 
 void

@@ -76,9 +76,8 @@ htable_index_set_open(HtableConnection *connection, HtableMapping *table, List *
 }
 
 HtableIndexSet *
-htable_index_set_find(HtableConnection *connection, const char *table_name)
+htable_index_set_of_table(HtableConnection *connection, Oid relid)
 {
-	Oid			relid = htable_indexed_foreign_table(htable_session_server(connection), table_name, InvalidOid);
 	Relation	rel = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
 	HtableMapping *table;
 

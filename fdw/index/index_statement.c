@@ -11,16 +11,6 @@
 /* Time limit for the master to describe the table's families.  Writes go on while it is down. */
 #define DESCRIBE_FAMILIES_TIMEOUT_MS	1000
 
-void
-htable_refuse_bypass_of_indexes(Oid relid, const char *reason, const char *hint)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot bypass the indexes of foreign table \"%s\"", get_rel_name(relid)),
-			 errdetail_internal("%s", reason),
-			 errhint("%s", hint)));
-}
-
 const char *
 htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families)
 {
@@ -51,14 +41,9 @@ refuse_expiring_cells(HtableConnection *connection, const HtableMapping *table)
 HtableIndexSet *
 htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *table, HtableWriteMode mode)
 {
-	Oid			other = htable_indexed_foreign_table(table->serverid, table->table_name, table->relid);
-
-	if (OidIsValid(other))
-		htable_refuse_bypass_of_indexes(other, psprintf("Foreign table \"%s\" writes the same HBase table.",
-														table->relname),
-										"Write through the indexed table, or drop its indexes.");
+	htable_refuse_other_indexes(connection, table->table_name, table->relid);
 	if (mode == HTABLE_WRITE_THROUGH)
-		htable_refuse_if_indexes_in_doubt(table->table_name);
+		htable_refuse_if_indexes_in_doubt(table->serverid, table->table_name);
 	if (likely(table->own_indexes == NIL))
 		return NULL;
 	if (mode != HTABLE_WRITE_TRANSACTION)

@@ -51,8 +51,8 @@ typedef struct HtableIndexSet
 /* Opens these indexes of a locked table, until the current memory context ends.  Raises 55000 for an unusable one. */
 extern HtableIndexSet *htable_index_set_open(HtableConnection *connection, HtableMapping *table, List *definitions);
 
-/* Opens the indexes of the foreign table that indexes this HBase table, or returns NULL. */
-extern HtableIndexSet *htable_index_set_find(HtableConnection *connection, const char *table_name);
+/* Opens all indexes of a foreign table, or returns NULL if there is no such relation. */
+extern HtableIndexSet *htable_index_set_of_table(HtableConnection *connection, Oid relid);
 
 /* Returns the HTABLE_INDEX_ATTRIBUTE of an HBase table, or NULL if that is missing or no index. */
 extern const char *htable_index_table_creator(HtableConnection *connection, const char *name);
@@ -140,10 +140,37 @@ extern const rc_bytes *htable_unique_holder(HtableIndexSet *set, TupleTableSlot 
 /* Has the row the slot's value in an arbiter? */
 extern bool htable_unique_conflicts(HtableIndexSet *set, TupleTableSlot *slot, const rc_row *row);
 
-/* ---- index_statement.c ---- */
+/* ---- index_guards.c ---- */
 
 /* Raises 0A000 for an operation that the indexes of this foreign table could not follow. */
 extern void htable_refuse_bypass_of_indexes(Oid relid, const char *reason, const char *hint) pg_attribute_noreturn();
+
+/*
+ * Return a foreign table that has an index of the connection's HBase table, or InvalidOid; and raise 0A000 for it.
+ * The indexes of `writer`, which may be InvalidOid, do not count.
+ */
+extern Oid	htable_table_with_other_index(HtableConnection *connection, const char *table_name, Oid writer);
+extern void htable_refuse_other_indexes(HtableConnection *connection, const char *table_name, Oid writer);
+
+/* Has the transaction locked the relation in this mode or a stronger one? */
+extern bool htable_holds_lock(Oid relid, LOCKMODE mode);
+
+/* Is the relation a foreign table through which HBase can be written? */
+extern bool htable_is_writable(Oid relid);
+
+/* Is the relation, which may be gone, a foreign table with indexes on this HBase table? */
+extern bool htable_has_own_indexes(Oid relid, const char *table_name);
+
+/*
+ * Locks the other writable foreign tables that may be on an indexed table's HBase table.  Raises 0A000 for one whose
+ * server has the same address or, with `are_locked`, for one that the transaction has not locked yet.
+ */
+extern void htable_exclude_other_writers(Oid relid, const char *table_name, bool are_locked);
+
+/* Raises 0A000 if the foreign table is writable, and another one with the same address indexes its HBase table. */
+extern void htable_refuse_second_writer(Oid relid, const char *table_name);
+
+/* ---- index_statement.c ---- */
 
 /* Returns why cells of the table may expire, or NULL.  `families` may be NULL. */
 extern const char *htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families);
@@ -163,6 +190,9 @@ extern void htable_indexes_end_statement(HtableIndexSet *set, bool may_defer);
 
 /* Opens the indexes of a table with buffered changes until the transaction ends, or returns NULL. */
 extern HtableIndexSet *htable_indexes_begin_commit(HtableConnection *connection, HtablePending *pending);
+
+/* Makes COMMIT also send the entries that a row seems to have already. */
+extern void htable_distrust_stored_entries(void);
 
 /*
  * Sends the new entries of a locked row, and queues its old ones.  `newest` is the row's newest timestamp, and `now`
@@ -185,14 +215,20 @@ typedef struct HtableIndexTable
 	Oid			userid;
 	const char *indexed_table;
 	const char *name;
+	Oid			relid;
+	bool		is_new;
 } HtableIndexTable;
 
 /* Has COMMIT drop the index's HBase table unless a definition names it by then. */
-extern void htable_drop_index_table_if_unused(Oid relid, Oid userid, const HtableIndexDefinition *definition);
+extern HtableIndexTable *htable_drop_index_table_if_unused(Oid relid, Oid userid,
+														   const HtableIndexDefinition *definition);
 extern List *htable_take_index_tables_in_doubt(void);
 
-/* Raises 0A000 if ROLLBACK could restore an index of the HBase table.  Precedes changes that it does not undo. */
-extern void htable_refuse_if_indexes_in_doubt(const char *table_name);
+/*
+ * Precedes changes that ROLLBACK does not undo.  Raises 0A000 if it could restore an index of the HBase table, and
+ * warns if it could restore an indexed foreign table.
+ */
+extern void htable_refuse_if_indexes_in_doubt(Oid serverid, const char *table_name);
 
 /* Raises no error. */
 extern void htable_indexes_at_xact_end(bool committed);

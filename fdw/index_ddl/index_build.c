@@ -67,7 +67,10 @@ check_table_can_have_index(HtableConnection *connection, const HtableMapping *ta
 		htable_refuse_index(table->relid, "An application maintains other indexes of the table.",
 							"Drop the option \"indexes\".");
 	htable_ddl_check_not_system(table->table_name);
-	htable_refuse_second_writer(table->relid, true);
+	(void) htable_cluster_of(connection, table->table_name);
+	if (table->own_indexes == NIL)
+		htable_refuse_second_writer(table->relid, table->table_name);
+	htable_exclude_other_writers(table->relid, table->table_name, false);
 	if (htable_may_be_phoenix_table(table) && htable_phoenix_definition(connection, table->table_name, NULL) != NULL)
 		htable_refuse_index(table->relid, "Apache Phoenix has the table.", "Create the index in Phoenix.");
 	if ((families = htable_families_now(connection, table->table_name, 0, &err)) == NULL)
@@ -199,7 +202,7 @@ create_hbase_table(const IndexBuild *build)
 		.name = htable_text_bytes(HTABLE_INDEX_FAMILY),.attributes = attributes,.nattributes = lengthof(attributes)
 	};
 
-	htable_drop_index_table_if_unused(set->table->relid, build->userid, index->definition);
+	htable_drop_index_table_if_unused(set->table->relid, build->userid, index->definition)->is_new = true;
 	htable_ddl_create_table(set->connection, index->entries->table_name, &family, 1, split_keys);
 	if (htable_session_options(set->connection)->auth == HTABLE_AUTH_KERBEROS)
 		ereport(NOTICE,
@@ -412,13 +415,16 @@ htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 /* ---- unused tables ---- */
 
 bool
-htable_index_table_is_used(const char *name)
+htable_index_table_is_used(const char *name, Oid dropped_from)
 {
 	ListCell   *lc;
 
 	foreach(lc, htable_indexed_tables())
 	{
-		if (strstr(((HtableIndexedTable *) lfirst(lc))->definitions, name + strlen(name) - HTABLE_INDEX_ID_DIGITS))
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (strstr(table->definitions, name + strlen(name) - HTABLE_INDEX_ID_DIGITS) != NULL &&
+			(!OidIsValid(dropped_from) || table->relid == dropped_from || htable_is_writable(table->relid)))
 			return true;
 	}
 	return false;
@@ -438,8 +444,11 @@ htable_drop_unused_index_tables(void)
 		const HtableIndexTable *table = lfirst(lc);
 		HtableConnection *connection;
 		const char *creator;
+		bool		is_used = htable_index_table_is_used(table->name, table->relid);
 
-		if (!OidIsValid(table->userid) || htable_index_table_is_used(table->name) ||
+		if (table->is_new && is_used && htable_has_own_indexes(table->relid, table->indexed_table))
+			htable_exclude_other_writers(table->relid, table->indexed_table, true);
+		if (!OidIsValid(table->userid) || is_used ||
 			GetForeignServerExtended(table->serverid, FSV_MISSING_OK) == NULL ||
 			!htable_session_can_connect(table->serverid, table->userid))
 			continue;

@@ -10,13 +10,16 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_namespace.h"
 #include "commands/defrem.h"
 #include "commands/event_trigger.h"
 #include "commands/tablecmds.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_utilcmd.h"
+#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/builtins.h"
+#include "utils/inval.h"
 #include "utils/snapmgr.h"
 
 PG_FUNCTION_INFO_V1(htable_check_index_command);
@@ -37,11 +40,13 @@ typedef struct IndexAction
 
 struct HtableIndexCommand
 {
-	const char *tag;
+	const char *tag;			/* NULL if no own index is concerned. */
 	bool		concurrently;
 	List	   *actions;
 	Node	   *rest;
 	List	   *builds;			/* IndexStmts, before parse analysis. */
+	Oid			relid;			/* The table of CREATE INDEX or ALTER TABLE. */
+	const char *hidden;			/* An own index that a relation with the same name hides from the statement. */
 };
 
 /* ---- parsing ---- */
@@ -55,38 +60,53 @@ add_action(HtableIndexCommand *command, IndexAction action)
 
 /* Returns the table of the own index that the name means, or InvalidOid. */
 static Oid
-table_of_index(const RangeVar *name)
+table_of_index(HtableIndexCommand *command, const RangeVar *name)
 {
-	Oid			relid = InvalidOid;
 	ListCell   *lc;
 
+	AcceptInvalidationMessages();
 	if (htable_indexed_tables() == NIL)
 		return InvalidOid;
 	foreach(lc, name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
 			fetch_search_path(true))
 	{
-		if (OidIsValid(get_relname_relid(name->relname, lfirst_oid(lc))) ||
-			OidIsValid(relid = htable_table_of_own_index(lfirst_oid(lc), name->relname)))
+		Oid			relid = htable_table_of_own_index(lfirst_oid(lc), name->relname, InvalidOid);
+		Oid			second = htable_table_of_own_index(lfirst_oid(lc), name->relname, relid);
+
+		if (OidIsValid(get_relname_relid(name->relname, lfirst_oid(lc))))
+		{
+			command->hidden = OidIsValid(relid) ? name->relname : command->hidden;
 			break;
+		}
+		if (OidIsValid(second))
+			ereport(ERROR,
+					(errcode(ERRCODE_AMBIGUOUS_ALIAS), errmsg("index name \"%s\" is ambiguous", name->relname),
+					 errdetail("Foreign tables \"%s\" and \"%s\" both have an index of that name.",
+							   get_rel_name(relid), get_rel_name(second)),
+					 errhint("ALTER TABLE ... SET SCHEMA gives an index a free name, even in the same schema.")));
+		if (OidIsValid(relid))
+			return relid;
 	}
-	return relid;
+	return InvalidOid;
+}
+
+/* Only taking a new lock makes a transaction notice the DDL of others. */
+static Oid
+current_relation_named(const RangeVar *name)
+{
+	AcceptInvalidationMessages();
+	return RangeVarGetRelid(name, NoLock, true);
 }
 
 /* Returns the table if it has an own constraint of this name, or with NULL any own index; otherwise InvalidOid. */
 static Oid
 table_with_constraint(const RangeVar *table, const char *name)
 {
-	Oid			relid = htable_indexed_tables() != NIL ? RangeVarGetRelid(table, NoLock, true) : InvalidOid;
+	Oid			relid = current_relation_named(table);
 	List	   *all = htable_is_hbase_foreign_table(relid) ? htable_load_index_definitions(relid) : NIL;
 	const HtableIndexDefinition *index = name != NULL ? htable_index_definition_named(all, name) : NULL;
 
 	return (name == NULL ? all != NIL : index != NULL && index->is_constraint) ? relid : InvalidOid;
-}
-
-static bool
-is_hbase_table(const RangeVar *table)
-{
-	return htable_is_hbase_foreign_table(RangeVarGetRelid(table, NoLock, true));
 }
 
 static List *
@@ -198,7 +218,7 @@ static bool
 take_subcommand(HtableIndexCommand *command, RangeVar *table, const AlterTableCmd *sub)
 {
 	const Constraint *constraint = (const Constraint *) sub->def;
-	Oid			relid = RangeVarGetRelid(table, NoLock, false);
+	Oid			relid = command->relid;
 
 	if (sub->subtype == AT_AddColumn &&
 		!(sub->missing_ok && get_attnum(relid, castNode(ColumnDef, sub->def)->colname) != InvalidAttrNumber))
@@ -241,7 +261,7 @@ parse_drop(HtableIndexCommand *command, DropStmt *stmt)
 	foreach(lc, stmt->objects)
 	{
 		const RangeVar *name = makeRangeVarFromNameList(lfirst(lc));
-		Oid			relid = table_of_index(name);
+		Oid			relid = table_of_index(command, name);
 
 		add_action(command, (IndexAction) {DROP, relid, name->relname,.missing_ok = stmt->missing_ok});
 		if (OidIsValid(relid))
@@ -274,7 +294,7 @@ parse_reindex(HtableIndexCommand *command, const ReindexStmt *stmt)
 	ListCell   *lc;
 
 	if (stmt->kind == REINDEX_OBJECT_INDEX)
-		add_action(command, (IndexAction) {REBUILD, table_of_index(stmt->relation), stmt->relation->relname});
+		add_action(command, (IndexAction) {REBUILD, table_of_index(command, stmt->relation), stmt->relation->relname});
 	else if (stmt->kind == REINDEX_OBJECT_TABLE)
 		add_action(command, (IndexAction) {REBUILD, table_with_constraint(stmt->relation, NULL)});
 	if (command->actions == NIL && htable_indexed_tables() != NIL)
@@ -294,7 +314,8 @@ parse_rename(HtableIndexCommand *command, const RenameStmt *stmt)
 {
 	if (stmt->renameType == OBJECT_INDEX || stmt->renameType == OBJECT_TABLE)
 		add_action(command, (IndexAction) {
-			RENAME, table_of_index(stmt->relation), stmt->relation->relname, stmt->newname, false, stmt->missing_ok
+			RENAME, table_of_index(command, stmt->relation), stmt->relation->relname, stmt->newname, false,
+			stmt->missing_ok
 		});
 	else if (stmt->renameType == OBJECT_TABCONSTRAINT)
 		add_action(command, (IndexAction) {
@@ -311,22 +332,26 @@ parse_comment(HtableIndexCommand *command, const CommentStmt *stmt)
 	if (stmt->objtype != OBJECT_INDEX && stmt->objtype != OBJECT_TABCONSTRAINT)
 		return;
 	action.name = strVal(llast(names));
-	action.relid = !action.names_constraint ? table_of_index(makeRangeVarFromNameList(names)) :
+	action.relid = !action.names_constraint ? table_of_index(command, makeRangeVarFromNameList(names)) :
 		table_with_constraint(makeRangeVarFromNameList(list_delete_last(list_copy(names))), action.name);
 	add_action(command, action);
 }
 
-HtableIndexCommand *
-htable_index_command_parse(const Node *stmt)
+/* Changes and locks nothing. */
+static HtableIndexCommand
+parse_command(const Node *stmt)
 {
-	HtableIndexCommand command = {0};
+	HtableIndexCommand command = {
+		.relid = IsA(stmt, IndexStmt) ? current_relation_named(((const IndexStmt *) stmt)->relation) :
+		IsA(stmt, AlterTableStmt) ? current_relation_named(((const AlterTableStmt *) stmt)->relation) : InvalidOid
+	};
 
-	if (IsA(stmt, IndexStmt) && is_hbase_table(((const IndexStmt *) stmt)->relation))
+	if (IsA(stmt, IndexStmt) && htable_is_hbase_foreign_table(command.relid))
 	{
 		command.builds = list_make1(copyObjectImpl(stmt));
 		command.concurrently = ((const IndexStmt *) stmt)->concurrent;
 	}
-	else if (IsA(stmt, AlterTableStmt) && is_hbase_table(((const AlterTableStmt *) stmt)->relation))
+	else if (IsA(stmt, AlterTableStmt) && htable_is_hbase_foreign_table(command.relid))
 		parse_alter_table(&command, copyObjectImpl(stmt));
 	else if (IsA(stmt, CreateForeignTableStmt))
 		parse_create_table(&command, (const CreateForeignTableStmt *) stmt);
@@ -340,26 +365,78 @@ htable_index_command_parse(const Node *stmt)
 		parse_rename(&command, (const RenameStmt *) stmt);
 	else if (IsA(stmt, CommentStmt))
 		parse_comment(&command, (const CommentStmt *) stmt);
-	if (command.actions == NIL && command.builds == NIL)
-		return NULL;
-	command.tag = CreateCommandName(unconstify(Node *, stmt));
-	return memcpy(palloc_object(HtableIndexCommand), &command, sizeof(command));
+	if (command.actions != NIL || command.builds != NIL)
+		command.tag = CreateCommandName(unconstify(Node *, stmt));
+	return command;
 }
 
-/* ---- checks ---- */
+/* ---- locks and checks ---- */
 
-/* Checks ownership before it waits for the lock, and again afterwards. */
-static void
-lock_owned_table(const HtableIndexCommand *command, Oid relid, LOCKMODE mode)
+/* As for local indexes, the owner of the schema may drop one, and the privilege MAINTAIN suffices for REINDEX. */
+static bool
+is_permitted_without_ownership(const IndexAction *action)
 {
-	Relation	rel;
+	return action->kind == REBUILD ? compat_may_maintain(action->relid) :
+		action->kind == DROP && !action->names_constraint && compat_owns_schema(get_rel_namespace(action->relid));
+}
 
-	htable_check_caller_owns_table(relid);
-	rel = try_relation_open(relid, command->concurrently ? ShareUpdateExclusiveLock : mode);
-	htable_check_caller_owns_table(relid);
-	if (!htable_is_hbase_foreign_table(relid))
-		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-						errmsg("table \"%s\" was moved concurrently", RelationGetRelationName(rel))));
+/* Appends the table's OID and the lock mode to `locks`. */
+static List *
+lock_table(List *locks, const HtableIndexCommand *command, Oid relid, LOCKMODE mode, bool needs_ownership)
+{
+	if (command->concurrently)
+		mode = ShareUpdateExclusiveLock;
+	else if (command->rest != NULL && IsA(command->rest, AlterTableStmt))
+		mode = Max(mode, AlterTableGetLockLevel(((AlterTableStmt *) command->rest)->cmds));
+	if (needs_ownership && get_rel_relkind(relid) != '\0')
+		htable_check_caller_owns_table(relid);
+	LockRelationOid(relid, mode);
+	return lappend_oid(lappend_oid(locks, relid), mode);
+}
+
+/* As in RangeVarGetRelidExtended, the names are resolved again until they mean the tables that are locked. */
+HtableIndexCommand *
+htable_index_command_open(const Node *stmt, bool is_top_level)
+{
+	HtableIndexCommand command;
+	List	   *locks = NIL;
+	List	   *earlier;
+	ListCell   *lc;
+
+	do
+	{
+		command = parse_command(stmt);
+		earlier = locks;
+		locks = NIL;
+		if (command.tag != NULL)
+		{
+			htable_ddl_check_writable(command.tag);
+			PreventCommandIfParallelMode(command.tag);
+			if (command.concurrently)
+				PreventInTransactionBlock(is_top_level, psprintf("%s CONCURRENTLY", command.tag));
+		}
+		foreach(lc, command.actions)
+			locks = lock_table(locks, &command, ((IndexAction *) lfirst(lc))->relid,
+							   ((IndexAction *) lfirst(lc))->kind == DROP ? AccessExclusiveLock : ShareRowExclusiveLock,
+							   !is_permitted_without_ownership(lfirst(lc)));
+		if (command.builds != NIL && OidIsValid(command.relid))
+			locks = lock_table(locks, &command, command.relid, ShareRowExclusiveLock, true);
+		for (int i = 0; i < list_length(earlier); i += 2)
+			UnlockRelationOid(list_nth_oid(earlier, i), list_nth_oid(earlier, i + 1));
+	} while (locks != NIL && !equal(locks, earlier));
+	/* htable_move drops local indexes by name, and reports their new names itself. */
+	if (command.hidden != NULL && is_top_level)
+		ereport(WARNING,
+				(errmsg("the statement applies to relation \"%s\", not to the index of a foreign table with that name",
+						command.hidden)));
+	return command.tag != NULL ? memcpy(palloc_object(HtableIndexCommand), &command, sizeof(command)) : NULL;
+}
+
+static void
+check_table_not_in_use(const HtableIndexCommand *command, Oid relid)
+{
+	Relation	rel = relation_open(relid, NoLock);
+
 	CheckTableNotInUse(rel, command->tag);
 	relation_close(rel, NoLock);
 }
@@ -376,15 +453,20 @@ check_may_build(const HtableIndexCommand *command, Oid relid)
 				 errdetail("That creates an HBase table, and so needs EXECUTE on the function htable_move.")));
 }
 
-/* Raises an error or, with `if_not_exists`, returns false if the name is taken. */
-static bool
-claim_name(Oid relid, const char *name, bool is_constraint, bool if_not_exists)
+static void
+check_may_create_in_schema(Oid relid)
 {
 	Oid			schema = get_rel_namespace(relid);
 
 	if (!DatumGetBool(DirectFunctionCall2(has_schema_privilege_id, ObjectIdGetDatum(schema),
 										  CStringGetTextDatum("CREATE"))))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(schema));
+}
+
+/* Raises an error or, with `if_not_exists`, returns false if the name is taken. */
+static bool
+claim_name(Oid relid, const char *name, bool is_constraint, bool if_not_exists)
+{
 	if (!htable_index_name_is_taken(relid, name, is_constraint))
 		return true;
 	if (!htable_index_name_is_taken(relid, name, false))
@@ -419,12 +501,13 @@ require_exclusive_table(Oid relid, const IndexStmt *stmt)
 static void
 create_index(const HtableIndexCommand *command, IndexStmt *stmt, const char *sql)
 {
-	Oid			relid = RangeVarGetRelid(stmt->relation, NoLock, false);
+	Oid			relid = OidIsValid(command->relid) ? command->relid :
+		RangeVarGetRelid(stmt->relation, ShareRowExclusiveLock, false);
 	HtableIndexDefinition *index;
 	const char *obstacle;
 	const char *hint;
 
-	lock_owned_table(command, relid, ShareRowExclusiveLock);
+	check_table_not_in_use(command, relid);
 	require_exclusive_table(relid, stmt);
 	stmt = transformIndexStmt(relid, stmt, sql);
 	if (contain_mutable_functions(stmt->whereClause))
@@ -433,6 +516,7 @@ create_index(const HtableIndexCommand *command, IndexStmt *stmt, const char *sql
 	if ((obstacle = htable_why_index_is_unsupported(relid, stmt, &hint)) != NULL)
 		htable_refuse_index(relid, obstacle, hint);
 	index = htable_index_definition_of(relid, stmt);
+	check_may_create_in_schema(relid);
 	if (index->name == NULL)
 		index->name = htable_choose_index_name(relid, index, index->is_constraint ? "key" : "idx");
 	if (!claim_name(relid, index->name, index->is_constraint, stmt->if_not_exists))
@@ -466,6 +550,8 @@ alter_definition(const IndexAction *action, HtableIndexDefinition *index)
 						 ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("cannot create a unique constraint using index \"%s\"", index->name),
 				 errdetail("It must be valid and unique, and have no constraint, predicate or sort options.")));
+	if (action->kind == RENAME && !action->names_constraint)
+		check_may_create_in_schema(action->relid);
 	index->is_constraint |= action->kind == MAKE_CONSTRAINT;
 	if (action->kind == COMMENT_ON)
 		*(action->names_constraint ? &index->constraint_comment : &index->comment) = action->argument;
@@ -480,7 +566,7 @@ run_action(const HtableIndexCommand *command, const IndexAction *action)
 	HtableIndexDefinition *index = NULL;
 	List	   *all;
 
-	lock_owned_table(command, action->relid, action->kind == DROP ? AccessExclusiveLock : ShareRowExclusiveLock);
+	check_table_not_in_use(command, action->relid);
 	all = htable_load_index_definitions(action->relid);
 	if (action->name != NULL && (index = htable_index_definition_named(all, action->name)) == NULL)
 		ereport(action->missing_ok ? NOTICE : ERROR,
@@ -500,14 +586,10 @@ run_action(const HtableIndexCommand *command, const IndexAction *action)
 }
 
 Node *
-htable_index_command_begin(HtableIndexCommand *command, bool is_top_level)
+htable_index_command_begin(HtableIndexCommand *command)
 {
 	ListCell   *lc;
 
-	htable_ddl_check_writable(command->tag);
-	PreventCommandIfParallelMode(command->tag);
-	if (command->concurrently)
-		PreventInTransactionBlock(is_top_level, psprintf("%s CONCURRENTLY", command->tag));
 	foreach(lc, command->actions)
 		run_action(command, lfirst(lc));
 	return command->rest;
@@ -523,6 +605,26 @@ htable_index_command_end(const HtableIndexCommand *command, const char *sql)
 	/* The portal has forgotten its snapshot if the command has committed. */
 	if (command->concurrently)
 		PopActiveSnapshot();
+}
+
+void
+htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt)
+{
+	Oid			relid;
+	ListCell   *lc;
+
+	if (stmt->relation == NULL)
+		return;
+	CommandCounterIncrement();
+	relid = get_relname_relid(stmt->relation->relname, get_namespace_oid(stmt->newschema, true));
+	foreach(lc, htable_is_hbase_foreign_table(relid) && htable_holds_lock(relid, AccessExclusiveLock) ?
+			htable_load_index_definitions(relid) : NIL)
+	{
+		const char *name = ((HtableIndexDefinition *) lfirst(lc))->name;
+
+		if (htable_rename_index_if_taken(relid, lfirst(lc)))
+			htable_index_store(relid, name, lfirst(lc));
+	}
 }
 
 /* ---- the event trigger ---- */
@@ -544,7 +646,7 @@ notice_skipped_partitions(const IndexStmt *stmt)
 Datum
 htable_check_index_command(PG_FUNCTION_ARGS)
 {
-	const HtableIndexCommand *command;
+	HtableIndexCommand command;
 	const Node *stmt;
 
 	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
@@ -552,17 +654,15 @@ htable_check_index_command(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
 				 errmsg("%s can only be called by an event trigger", "htable_check_index_command()")));
 	stmt = ((const EventTriggerData *) fcinfo->context)->parsetree;
-	command = htable_index_command_parse(stmt);
-	if (IsA(stmt, IndexStmt) && command == NULL)
+	command = parse_command(stmt);
+	if (IsA(stmt, IndexStmt) && command.tag == NULL)
 		notice_skipped_partitions((const IndexStmt *) stmt);
 	else if (IsA(stmt, IndexStmt))
 	{
-		Oid			relid = RangeVarGetRelid(((const IndexStmt *) stmt)->relation, NoLock, false);
-
-		htable_check_caller_owns_table(relid);
-		require_exclusive_table(relid, (const IndexStmt *) stmt);
+		htable_check_caller_owns_table(command.relid);
+		require_exclusive_table(command.relid, (const IndexStmt *) stmt);
 	}
-	if (command != NULL)
+	if (command.tag != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot change the indexes of a foreign table before the library \"htable_fdw\" is loaded"),

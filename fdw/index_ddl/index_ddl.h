@@ -25,11 +25,17 @@ extern HtableIndexDefinition *htable_index_definition_of(Oid relid, const IndexS
 /* Returns the CREATE INDEX statement, without the tablespace.  The table's owner can put any text into it. */
 extern char *htable_index_definition_sql(const char *qualified_table, const HtableIndexDefinition *index);
 
-/* Returns the foreign table of the schema's own index with this name, or InvalidOid. */
-extern Oid	htable_table_of_own_index(Oid schema, const char *name);
+/* Returns a foreign table of the schema, other than `except`, that has an own index of this name; or InvalidOid. */
+extern Oid	htable_table_of_own_index(Oid schema, const char *name, Oid except);
 
-/* Has a relation or an own index in the table's schema this name, or with `is_constraint` one of its constraints? */
+/*
+ * Has a relation or an own index in the table's schema this name, or with `is_constraint` one of its constraints?
+ * Locks a free name until the transaction ends.
+ */
 extern bool htable_index_name_is_taken(Oid relid, const char *name, bool is_constraint);
+
+/* Gives the definition another name, with a notice, if something other than the table's own indexes has its name. */
+extern bool htable_rename_index_if_taken(Oid relid, HtableIndexDefinition *index);
 
 /* Returns the free name that PostgreSQL would choose, ending in `label`. */
 extern char *htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const char *label);
@@ -52,8 +58,11 @@ extern void htable_index_store(Oid relid, const char *name, HtableIndexDefinitio
 /* Returns the HTABLE_INDEX_ATTRIBUTE of the tables that a database of this server creates. */
 extern char *htable_index_creator_of_database(Oid database);
 
-/* Does a definition in this database name the HBase table? */
-extern bool htable_index_table_is_used(const char *name);
+/*
+ * Does a definition in this database name the HBase table?  With a valid `dropped_from`, other read-only foreign tables
+ * do not count, since they cannot take over the maintenance.
+ */
+extern bool htable_index_table_is_used(const char *name, Oid dropped_from);
 
 /* Drops the HBase tables that the transaction has left without a definition.  COMMIT calls it after its checks. */
 extern void htable_drop_unused_index_tables(void);
@@ -63,11 +72,14 @@ extern void htable_drop_unused_index_tables(void);
 /* The part of a utility statement that concerns own indexes. */
 typedef struct HtableIndexCommand HtableIndexCommand;
 
-/* Returns NULL if PostgreSQL can run the whole statement.  Changes nothing. */
-extern HtableIndexCommand *htable_index_command_parse(const Node *stmt);
+/* Resolves the names and locks the tables.  Returns NULL if PostgreSQL can run the whole statement. */
+extern HtableIndexCommand *htable_index_command_open(const Node *stmt, bool is_top_level);
 
 /* Between these two calls PostgreSQL must run the returned statement, unless that is NULL. */
-extern Node *htable_index_command_begin(HtableIndexCommand *command, bool is_top_level);
+extern Node *htable_index_command_begin(HtableIndexCommand *command);
 extern void htable_index_command_end(const HtableIndexCommand *command, const char *sql);
+
+/* Renames the indexes whose names are taken in the schema into which the statement has moved their table. */
+extern void htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt);
 
 #endif							/* HTABLE_INDEX_DDL_H */

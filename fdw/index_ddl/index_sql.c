@@ -14,9 +14,11 @@
 #include "catalog/pg_constraint.h"
 #include "commands/defrem.h"
 #include "commands/tablespace.h"
+#include "common/hashfn.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
+#include "utils/inval.h"
 #include "utils/ruleutils.h"
 
 /* ---- what can be built ---- */
@@ -231,7 +233,7 @@ htable_index_definition_sql(const char *qualified_table, const HtableIndexDefini
 /* ---- names ---- */
 
 Oid
-htable_table_of_own_index(Oid schema, const char *name)
+htable_table_of_own_index(Oid schema, const char *name, Oid except)
 {
 	ListCell   *lc;
 
@@ -239,20 +241,49 @@ htable_table_of_own_index(Oid schema, const char *name)
 	{
 		const HtableIndexedTable *table = lfirst(lc);
 
-		if (get_rel_namespace(table->relid) == schema && htable_is_hbase_foreign_table(table->relid) &&
+		if (table->relid != except && get_rel_namespace(table->relid) == schema &&
+			htable_is_hbase_foreign_table(table->relid) &&
 			htable_index_definition_named(htable_index_definitions_read(table->definitions), name) != NULL)
 			return table->relid;
 	}
 	return InvalidOid;
 }
 
+/* A free name is locked, since no unique index of the catalogs makes another transaction wait for it. */
+static bool
+schema_has_name(Oid schema, const char *name, Oid except)
+{
+	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_INDEX_NAME, MyDatabaseId,
+									  hash_bytes_extended((const unsigned char *) name, (int) strlen(name), schema));
+
+	while (!OidIsValid(get_relname_relid(name, schema)) && !OidIsValid(htable_table_of_own_index(schema, name, except)))
+	{
+		if (compat_lock_is_held(&tag, ExclusiveLock))
+			return false;
+		(void) LockAcquire(&tag, ExclusiveLock, false, false);
+		AcceptInvalidationMessages();
+	}
+	return true;
+}
+
 bool
 htable_index_name_is_taken(Oid relid, const char *name, bool is_constraint)
 {
-	Oid			schema = get_rel_namespace(relid);
-
-	return OidIsValid(get_relname_relid(name, schema)) || OidIsValid(htable_table_of_own_index(schema, name)) ||
+	return schema_has_name(get_rel_namespace(relid), name, InvalidOid) ||
 		(is_constraint && ConstraintNameIsUsed(CONSTRAINT_RELATION, relid, name));
+}
+
+bool
+htable_rename_index_if_taken(Oid relid, HtableIndexDefinition *index)
+{
+	const char *name = index->name;
+
+	if (!schema_has_name(get_rel_namespace(relid), name, relid) &&
+		!(index->is_constraint && ConstraintNameIsUsed(CONSTRAINT_RELATION, relid, name)))
+		return false;
+	index->name = htable_choose_index_name(relid, index, index->is_constraint ? "key" : "idx");
+	ereport(NOTICE, (errmsg("the name \"%s\" is taken, so the index is named \"%s\"", name, index->name)));
+	return true;
 }
 
 char *

@@ -54,7 +54,7 @@ list_unused_tables(void *arg)
 	for (size_t i = 0; i < tables->n; i++)
 	{
 		const char *name = pnstrdup((const char *) tables->names[i].data, tables->names[i].len);
-		const char *creator = htable_is_index_table_name(name) && !htable_index_table_is_used(name) ?
+		const char *creator = htable_is_index_table_name(name) && !htable_index_table_is_used(name, InvalidOid) ?
 			htable_index_table_creator(connection, name) : NULL;
 
 		if (creator != NULL && strcmp(creator, htable_index_creator_of_database(MyDatabaseId)) == 0)

@@ -329,6 +329,7 @@ typedef struct IndexRepair
 {
 	const HtableApply *apply;
 	List	   *rows;
+	Oid			relid;
 } IndexRepair;
 
 /* A row that is not missing may have arrived after other writers had looked it or its unique values up. */
@@ -336,7 +337,7 @@ static bool
 write_index_entries(void *arg)
 {
 	const IndexRepair *repair = arg;
-	HtableIndexSet *indexes = htable_index_set_find(repair->apply->connection, repair->apply->table_name);
+	HtableIndexSet *indexes = htable_index_set_of_table(repair->apply->connection, repair->relid);
 	List	   *missing = without_superseded_key_updates(select_unwritten_rows(repair->rows), repair->rows);
 	int			n = list_length(repair->rows);
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
@@ -357,12 +358,14 @@ write_index_entries(void *arg)
 static void
 prepare_indexes_for_rows(const HtableApply *apply, List *rows)
 {
+	Oid			relid = ((HtableRowChange *) linitial(rows))->relid;
 	ErrorData  *error;
 	ListCell   *lc;
 
-	if (!OidIsValid(htable_indexed_foreign_table(htable_session_server(apply->connection), apply->table_name,
-												 InvalidOid)) ||
-		(error = htable_attempt(write_index_entries, &(IndexRepair) {apply, rows}, true)) == NULL)
+	if (!htable_has_own_indexes(relid, apply->table_name))
+		relid = htable_table_with_other_index(apply->connection, apply->table_name, InvalidOid);
+	if (!OidIsValid(relid) ||
+		(error = htable_attempt(write_index_entries, &(IndexRepair) {apply, rows, relid}, true)) == NULL)
 		return;
 	if (error->sqlerrcode == ERRCODE_UNIQUE_VIOLATION)
 	{
@@ -439,7 +442,7 @@ look_up_or_write_table_rows(void *arg)
 		if (mapping != NULL && !visit->kept->entry.finishes_itself)
 		{
 			LockRelationOid(item->relation, RowExclusiveLock);
-			htable_refuse_if_indexes_in_doubt(table_name);
+			htable_refuse_if_indexes_in_doubt(item->server, table_name);
 		}
 		if (visit->kept->entry.finishes_itself)
 		{

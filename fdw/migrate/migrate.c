@@ -503,7 +503,7 @@ check_created_objects(void)
 				 htable_is_hbase_foreign_table(created))
 		{
 			if (!htable_dump_is_being_restored())
-				htable_refuse_second_writer(created, htable_load_index_definitions(created) != NIL);
+				htable_check_declared_writer(created, htable_load_index_definitions(created) != NIL);
 			if (htable_migrate_notices_enabled())
 				htable_migrate_notice_new_table(created);
 		}

@@ -278,7 +278,7 @@ extern void htable_rename_column_in_indexes(Oid relid, const char *old_name, con
 extern void htable_drop_indexes_of_dropped_columns(const HtableMigration *migration);
 
 /* Raises 0A000 if this foreign table could bypass the indexes of another, or with `is_indexed` the reverse. */
-extern void htable_refuse_second_writer(Oid relid, bool is_indexed);
+extern void htable_check_declared_writer(Oid relid, bool is_indexed);
 
 /* Raises 0A000 if a statement has invalidated entries.  `stmt` is NULL for a descendant of the altered table. */
 extern void htable_migrate_check_indexes(HtableMigration *migration, const AlterTableStmt *stmt);

@@ -204,42 +204,15 @@ htable_drop_indexes_of_dropped_columns(const HtableMigration *migration)
 
 /* ---- refusals ---- */
 
-static bool
-is_writable(Oid relid)
-{
-	const HtableTableOptions *options = htable_is_hbase_foreign_table(relid) ? htable_table_options(relid) : NULL;
-
-	return options != NULL && options->updatable && options->can->writes && options->as_of == NULL && !options->raw;
-}
-
-static void
-refuse_writer(Oid indexed, Oid writer)
-{
-	htable_refuse_bypass_of_indexes(indexed, psprintf("Foreign table \"%s\" can write the same HBase table.",
-													  get_rel_name(writer)),
-									"Give that table the option updatable 'false'.");
-}
-
 void
-htable_refuse_second_writer(Oid relid, bool is_indexed)
+htable_check_declared_writer(Oid relid, bool is_indexed)
 {
-	Oid			serverid = GetForeignServerIdByRelId(relid);
-	const char *name;
-	Oid			indexed;
-	ListCell   *lc;
+	const char *name = htable_migrate_get_option(relid, 0, "table_name");
 
-	if (!is_indexed && htable_indexed_tables() == NIL)
-		return;
-	name = htable_migrate_get_option(relid, 0, "table_name");
 	name = name != NULL ? htable_mapping_table_name(name) : get_rel_name(relid);
-	if (OidIsValid(indexed = htable_indexed_foreign_table(serverid, name, relid)) && is_writable(relid))
-		refuse_writer(indexed, relid);
-	foreach(lc, is_indexed ? htable_foreign_tables_naming(serverid, name) : NIL)
-	{
-		if (lfirst_oid(lc) != relid && is_writable(lfirst_oid(lc)) &&
-			htable_servers_name_same_cluster(serverid, GetForeignServerIdByRelId(lfirst_oid(lc))))
-			refuse_writer(relid, lfirst_oid(lc));
-	}
+	htable_refuse_second_writer(relid, name);
+	if (is_indexed)
+		htable_exclude_other_writers(relid, name, false);
 }
 
 static void
@@ -303,10 +276,12 @@ htable_migrate_check_indexes(HtableMigration *migration, const AlterTableStmt *s
 	if (htable_dump_is_being_restored())
 		return;
 	if (stmt != NULL && htable_statement_sets_named_option(stmt, "table_name, updatable, as_of, raw, snapshot"))
-		htable_refuse_second_writer(relid, false);
+		htable_check_declared_writer(relid, false);
 	if (htable_migrate_get_option(relid, 0, HTABLE_INDEX_DEFINITIONS) == NULL)
 		return;
 	table = htable_mapping_make(relid);
+	if (htable_pending_find(table->serverid, table->table_name) != NULL)
+		htable_distrust_stored_entries();
 	if (stmt != NULL &&
 		(htable_statement_sets_named_option(stmt, "indexes, table_name, family, extra_families, key, key_prefix, "
 											"salt_buckets, encoding, null") ||

@@ -81,6 +81,7 @@ htable_move_keep_index(HtableTableMove *move, Oid indexid)
 void
 htable_move_build_indexes(const HtableTableMove *move)
 {
+	List	   *renamed = NIL;
 	ListCell   *lc;
 
 	if (move->indexes == NIL)
@@ -89,8 +90,19 @@ htable_move_build_indexes(const HtableTableMove *move)
 			(errmsg("table \"%s\" keeps its indexes, and so gets the option \"exclusive\"", move->relname),
 			 errdetail("Only this foreign table may write its HBase table.")));
 	htable_migrate_set_option(move->relid, 0, "exclusive", "true");
+	/* New names are chosen last, so that they differ from those that the other indexes keep. */
 	foreach(lc, move->indexes)
+	{
+		if (htable_index_name_is_taken(move->relid, ((HtableIndexDefinition *) lfirst(lc))->name, false))
+			renamed = lappend(renamed, lfirst(lc));
+		else
+			htable_index_build(move->relid, lfirst(lc), false);
+	}
+	foreach(lc, renamed)
+	{
+		(void) htable_rename_index_if_taken(move->relid, lfirst(lc));
 		htable_index_build(move->relid, lfirst(lc), false);
+	}
 }
 
 /* ---- back from HBase ---- */
@@ -169,14 +181,10 @@ name_restored_index(void *name)
 static void
 restore_index(const HtableTableMove *move, HtableIndexDefinition *index)
 {
-	const char *name = index->name;
 	ErrorContextCallback context = {error_context_stack, name_restored_index, index->name};
+	const char *name;
 
-	if (htable_index_name_is_taken(move->relid, name, index->is_constraint))
-	{
-		index->name = htable_choose_index_name(move->relid, index, index->is_constraint ? "key" : "idx");
-		ereport(NOTICE, (errmsg("the name \"%s\" is taken, so the index is named \"%s\"", name, index->name)));
-	}
+	(void) htable_rename_index_if_taken(move->relid, index);
 	name = quote_identifier(index->name);
 	error_context_stack = &context;
 	create_index_as_caller(move, analyze_definition(move, index));

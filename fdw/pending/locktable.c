@@ -23,7 +23,7 @@
 #define LOCK_TABLE_SEGMENT_NAME	"htable_fdw_row_locks"
 
 /*
- * Version of the locking protocol.  Increase it when the structs below, HtableRowId, the modes or the lock tags
+ * Version of the locking protocol.  Increase it when the structs below, the hashes of rows, the modes or the lock tags
  * change.  Release 1.3 has protocol 1, but does not record it: a later protocol must also retire
  * LOCK_TABLE_SEGMENT_NAME.
  */
@@ -47,7 +47,7 @@ typedef struct LockTableSharedState
 
 typedef struct LockedRow
 {
-	HtableRowId row;			/* the hash key */
+	uint64		row;			/* the hash key */
 	dsa_pointer holders;		/* Head of a linked list of RowLockHolder. */
 } LockedRow;
 
@@ -57,9 +57,11 @@ typedef struct RowLockHolder
 	dsa_pointer next;
 	uint64		session;
 	HtableGate	gate;
-	int			modes;
+	int			modes;			/* Also the shifted cluster mask, which releases up to 1.6 neither set nor read. */
 	bool		reserves;
 } RowLockHolder;
+
+#define CLUSTER_MASK_SHIFT	8
 
 /* This backend's attachment to the shared lock table. */
 static struct
@@ -90,7 +92,7 @@ init_lock_table_state(void *memory)
 static void
 attach_shared_row_hash(LockTableSharedState *shared)
 {
-	dshash_parameters parameters = compat_dshash_parameters(sizeof(HtableRowId), sizeof(LockedRow),
+	dshash_parameters parameters = compat_dshash_parameters(sizeof(uint64), sizeof(LockedRow),
 															shared->lock.tranche);
 	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 	dsa_area   *area;
@@ -354,7 +356,10 @@ summarize_row_lock_holders(const LockedRow *entry, const HtableLockRequest *requ
 	for (dsa_pointer at = entry->holders; DsaPointerIsValid(at); at = lock_holder_address(at)->next)
 	{
 		const RowLockHolder *holder = lock_holder_address(at);
+		int			cluster_mask = holder->modes >> CLUSTER_MASK_SHIFT;
 
+		if (cluster_mask != 0 && (cluster_mask & request->cluster_mask) == 0)
+			continue;
 		if (holder->session == table.session)
 		{
 			found.held |= holder->modes;
@@ -371,17 +376,18 @@ static HtableLockResult
 add_row_lock_holder(LockedRow *entry, const HtableLockRequest *request)
 {
 	dsa_pointer *link = find_link_to_lock_holder(entry, request->gate);
+	int			modes = request->modes | request->cluster_mask << CLUSTER_MASK_SHIFT;
 	dsa_pointer added;
 
 	if (DsaPointerIsValid(*link))
 	{
 		Assert(lock_holder_address(*link)->session == table.session);
-		lock_holder_address(*link)->modes |= request->modes;
+		lock_holder_address(*link)->modes |= modes;
 		return HTABLE_LOCK_GRANTED;
 	}
 	added = dsa_allocate(table.area, sizeof(RowLockHolder));
 	*lock_holder_address(added) = (RowLockHolder) {
-		InvalidDsaPointer, table.session, request->gate, request->modes, request->reserves
+		InvalidDsaPointer, table.session, request->gate, modes, request->reserves
 	};
 	*link = added;
 	return HTABLE_LOCK_ADDED;
@@ -441,9 +447,9 @@ htable_locktable_acquire(const HtableLockRequest *request)
 }
 
 bool
-htable_locktable_holds(HtableRowId row, int modes)
+htable_locktable_holds(uint64 row, int modes, int cluster_mask)
 {
-	const HtableLockRequest request = {row, modes};
+	const HtableLockRequest request = {row, modes, cluster_mask};
 	LockedRow  *entry = dshash_find(table.rows, &row, false);
 	int			held;
 
@@ -455,7 +461,7 @@ htable_locktable_holds(HtableRowId row, int modes)
 }
 
 bool
-htable_locktable_transfer(HtableRowId row, HtableGate from, HtableGate to)
+htable_locktable_transfer(uint64 row, HtableGate from, HtableGate to)
 {
 	LockedRow  *entry = dshash_find(table.rows, &row, true);
 	dsa_pointer *old;
@@ -481,7 +487,7 @@ htable_locktable_transfer(HtableRowId row, HtableGate from, HtableGate to)
 }
 
 void
-htable_locktable_remove(HtableRowId row, HtableGate gate)
+htable_locktable_remove(uint64 row, HtableGate gate)
 {
 	LockedRow  *entry = dshash_find(table.rows, &row, true);
 	dsa_pointer *link;

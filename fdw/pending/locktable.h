@@ -15,8 +15,9 @@ typedef uint64 HtableGate;
 
 typedef struct HtableLockRequest
 {
-	HtableRowId row;
+	uint64		row;			/* One of the hashes of an HtableRowId. */
 	int			modes;			/* Bit mask of HtableRowLockMode. */
+	int			cluster_mask;
 	HtableGate	gate;			/* Group of the new lock; with 0 the request only waits for conflicting locks. */
 	bool		reserves;		/* The lock is a reservation, which may end before the transaction does. */
 	bool		no_wait;
@@ -46,12 +47,12 @@ extern void htable_release_lock_for_row_group(HtableGate gate);
 extern HtableLockResult htable_locktable_acquire(const HtableLockRequest *request);
 
 /* Does this session hold the row in these modes, or in stronger ones? */
-extern bool htable_locktable_holds(HtableRowId row, int modes);
+extern bool htable_locktable_holds(uint64 row, int modes, int cluster_mask);
 
 /* Moves a row's lock to another gate of this session.  Returns true if `to` had no entry for the row yet. */
-extern bool htable_locktable_transfer(HtableRowId row, HtableGate from, HtableGate to);
+extern bool htable_locktable_transfer(uint64 row, HtableGate from, HtableGate to);
 
 /* Removes the row's lock entry for this gate, if it still exists. */
-extern void htable_locktable_remove(HtableRowId row, HtableGate gate);
+extern void htable_locktable_remove(uint64 row, HtableGate gate);
 
 #endif							/* HTABLE_LOCKTABLE_H */

@@ -113,8 +113,13 @@ extern void htable_loads_at_end(void);
 
 /* ---- rowlock.c: locks of rows ---- */
 
-/* Identifies a row for locking: a hash of cluster, HBase table and row key. */
-typedef uint64 HtableRowId;
+/* Identifies a row for locking, by hashes of cluster, HBase table and row key. */
+typedef struct HtableRowId
+{
+	uint64		hashes[2];		/* All servers of a cluster share the first.  Releases up to 1.6 lock only the last. */
+	int			n;
+	int			cluster_mask;
+} HtableRowId;
 
 /* Row lock modes.  The first four are PostgreSQL's own. */
 typedef enum HtableRowLockMode
@@ -151,10 +156,7 @@ extern void htable_rowlock_at_subcommit(int level);
 /* Releases the row locks of a nesting level that ends, and of deeper levels.  Raises no error. */
 extern void htable_rowlock_release_from(int level);
 
-/*
- * Returns a row's lock identifier.  With a NULL connection the identifier is the same for all clusters, and thus
- * for all spellings of "quorum".
- */
+/* Returns a row's lock identifier; see htable_cluster_of for errors.  A NULL connection stands for all clusters. */
 extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key);
 
 /*

@@ -66,7 +66,10 @@ remove_released_lock_entries(void)
 		LockGroup  *group = dlist_head_element(LockGroup, node, &groups.released);
 
 		for (; group->nrows > 0; group->nrows--)
-			htable_locktable_remove(group->rows[group->nrows - 1], group->gate);
+		{
+			for (int i = 0; i < group->rows[group->nrows - 1].n; i++)
+				htable_locktable_remove(group->rows[group->nrows - 1].hashes[i], group->gate);
+		}
 		dlist_delete(&group->node);
 		if (group->rows != NULL)
 			pfree(group->rows);
@@ -168,15 +171,25 @@ grow_group_for_one_more_row(LockGroup *group)
 
 /* ---- locking ---- */
 
+static uint64
+hash_row(uint64 seed, const char *table_name, rc_bytes key)
+{
+	seed = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), seed);
+	return hash_bytes_extended(key.data, (int) key.len, seed);
+}
+
 HtableRowId
 htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key)
 {
-	const HtableServerOptions *options = connection != NULL ? htable_session_options(connection) : NULL;
-	const char *cluster = options == NULL ? "" : options->quorum != NULL ? options->quorum : options->bootstrap;
-	uint64		hash = hash_bytes_extended((const unsigned char *) cluster, (int) strlen(cluster), 0);
+	const HtableCluster *cluster = connection != NULL ? htable_cluster_of(connection, table_name) : NULL;
+	uint64		seed = cluster != NULL ? cluster->lock_seed : hash_bytes_extended((const unsigned char *) "", 0, 0);
+	HtableRowId row = {
+		{hash_row(seed, table_name, key)}, 1, cluster != NULL ? cluster->lock_mask : HTABLE_ALL_CLUSTERS
+	};
 
-	hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), hash);
-	return hash_bytes_extended(key.data, (int) key.len, hash);
+	if (cluster != NULL && cluster->quorum != seed)
+		row.hashes[row.n++] = hash_row(cluster->quorum, table_name, key);
+	return row;
 }
 
 static int64
@@ -210,17 +223,22 @@ htable_rowlock_limit_is_reached(void)
 static bool
 lock_row_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 {
-	HtableLockRequest request = {row, modes,.no_wait = no_wait};
-	HtableLockResult result;
+	HtableLockRequest request = {0, modes, row.cluster_mask,.no_wait = no_wait};
+	HtableLockResult result = HTABLE_LOCK_GRANTED;
+	int			place = group != NULL ? group->nrows : 0;
 
-	if (group == NULL)
-		return htable_locktable_acquire(&request) != HTABLE_LOCK_NOT_AVAILABLE;
-	grow_group_for_one_more_row(group);
-	request.gate = group->gate;
-	request.reserves = group->owner != NULL;
-	result = htable_locktable_acquire(&request);
-	if (result == HTABLE_LOCK_ADDED)
-		group->rows[group->nrows++] = row;
+	if (group != NULL)
+	{
+		grow_group_for_one_more_row(group);
+		request.gate = group->gate;
+		request.reserves = group->owner != NULL;
+	}
+	for (int i = 0; i < row.n && result != HTABLE_LOCK_NOT_AVAILABLE; i++)
+	{
+		request.row = row.hashes[i];
+		if ((result = htable_locktable_acquire(&request)) == HTABLE_LOCK_ADDED && group->nrows == place)
+			group->rows[group->nrows++] = row;
+	}
 	return result != HTABLE_LOCK_NOT_AVAILABLE;
 }
 
@@ -237,8 +255,7 @@ htable_rowlock_acquire(HtableRowId row, int modes)
 void
 htable_rowlock_check_limit(HtableRowId row, int modes)
 {
-	attach_and_purge_lock_table();
-	if (htable_rowlock_limit_is_reached() && !htable_locktable_holds(row, modes))
+	if (htable_rowlock_limit_is_reached() && !htable_rowlock_is_held(row, modes))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting",
@@ -257,7 +274,8 @@ bool
 htable_rowlock_is_held(HtableRowId row, int modes)
 {
 	attach_and_purge_lock_table();
-	return htable_locktable_holds(row, modes);
+	return htable_locktable_holds(row.hashes[0], modes, row.cluster_mask) &&
+		(row.n == 1 || htable_locktable_holds(row.hashes[1], modes, row.cluster_mask));
 }
 
 bool
@@ -304,9 +322,12 @@ htable_rowlock_pass_to_parent(int level)
 	for (; child->nrows > 0; child->nrows--)
 	{
 		HtableRowId row = child->rows[child->nrows - 1];
+		bool		is_new = false;
 
 		grow_group_for_one_more_row(parent);
-		if (htable_locktable_transfer(row, child->gate, parent->gate))
+		for (int i = 0; i < row.n; i++)
+			is_new |= htable_locktable_transfer(row.hashes[i], child->gate, parent->gate);
+		if (is_new)
 			parent->rows[parent->nrows++] = row;
 	}
 	release_lock_group(child);

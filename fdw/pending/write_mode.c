@@ -46,8 +46,9 @@ htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid)
 		mode = setting.default_value;
 	if (mode == WRITE_MODE_FROM_OPTIONS)
 		mode = mapping->options->write_mode;
-	if (mode == HTABLE_WRITE_THROUGH && mode_setting == HTABLE_WRITE_TRANSACTION &&
-		other_role_must_buffer_writes(mapping))
+	if (mode == HTABLE_WRITE_THROUGH &&
+		((mode_setting == HTABLE_WRITE_TRANSACTION && other_role_must_buffer_writes(mapping)) ||
+		 htable_rollback_would_restore_indexes(mapping->serverid, mapping->table_name)))
 		return HTABLE_WRITE_TRANSACTION;
 	return mode;
 }

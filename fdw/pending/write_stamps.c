@@ -56,7 +56,7 @@ htable_write_clock(void)
 static pg_atomic_uint64 *
 slot_of(HtableStamp stamp, HtableRowId id, int half)
 {
-	uint32		hash = (uint32) (id >> 32 * half) + stamp;
+	uint32		hash = (uint32) (id.hashes[0] >> 32 * half) + stamp;
 
 	if (stamp == HTABLE_STAMP_KEY)
 		return &stamps[ROW_SLOTS + TABLE_SLOTS + hash % KEY_SLOTS];

@@ -11,7 +11,8 @@
  * a row is never sent again once other transactions can change it.
  *
  * A COMMIT's entry has its transaction ID, and one or more table rows ("pieces").  A piece is a sequence of
- * rc_journal_items, whose field `change` has actions on one HBase table, and `replaced` the name of the HBase user.
+ * rc_journal_items, whose field `change` has actions on one HBase table, `replaced` the name of the HBase user, and
+ * `newest_marker` the HtableCluster.id.
  *
  * Read redo_table.c first, then redo_replay.c.
  */
@@ -193,6 +194,9 @@ typedef struct HtableRedoMark
 	OffsetNumber offset;
 	GenericXLogState *record;
 } HtableRedoMark;
+
+/* Returns false, or raises 42501, if the relation is htable_redo and BYPASSRLS would show the role keys or values. */
+extern bool htable_redo_may_select(Oid relid, const Bitmapset *columns, Oid role, bool raises);
 
 /* Opens htable_redo, or returns NULL if the extension is older. */
 extern Relation htable_redo_open(LOCKMODE mode);

@@ -24,19 +24,31 @@ typedef struct TableFailure
 	rc_error	error;
 } TableFailure;
 
-/* Returns the role's connection if its options name the item's cluster and HBase user, or if they need not. */
+/*
+ * Returns the role's connection if it has the item's cluster and HBase user, or if it need not.  If the cluster cannot
+ * be located, it returns the connection and sets *err.
+ */
 static HtableConnection *
-connect_for_item(const rc_journal_item *item, Oid role, bool any_options)
+connect_for_item(const rc_journal_item *item, Oid role, bool any_options, rc_error *err)
 {
 	HtableConnection *connection;
+	const HtableCluster *cluster;
 
 	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(item->server)) ||
 		!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(role)) || !htable_session_can_connect(item->server, role))
 		return NULL;
 	connection = htable_session_hold(htable_session_acquire(item->server, role));
-	return any_options || (htable_journal_cluster_checksum(connection) == item->cluster &&
-						   rc_bytes_equal(htable_text_bytes(htable_session_user(connection)), item->replaced)) ?
-		connection : NULL;
+	if (any_options)
+		return connection;
+	if (!rc_bytes_equal(htable_text_bytes(htable_session_user(connection)), item->replaced))
+		return NULL;
+	/* An entry of release 1.6 has no cluster ID. */
+	if (item->newest_marker == 0)
+		return htable_journal_cluster_checksum(connection) == item->cluster ? connection : NULL;
+	if ((cluster = htable_try_identify_cluster(connection, htable_redo_worker_poll, err)) == NULL)
+		return connection;
+	err->status = RC_OK;
+	return cluster->id == (uint64) item->newest_marker ? connection : NULL;
 }
 
 static bool
@@ -50,7 +62,7 @@ raise_table_failure(void *arg)
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot reach HBase table \"%s\" as the commit did", htable_host_text(failure->table_name)),
 			 errdetail("Its role, user mapping or foreign server is gone, "
-					   "or their options name another cluster or HBase user.")));
+					   "or they lead to another cluster or HBase user.")));
 }
 
 /* Returns the failure because of which an item is not tried.  After one, a statement tries only the table it needs. */
@@ -74,18 +86,18 @@ replay_item(HtableRedoReplay *replay, HtableRedoSender *sender, const rc_journal
 {
 	TableFailure *failure = earlier_failure(replay, item->table);
 	HtableConnection *connection;
-	HtableRedoOutcome outcome;
+	HtableRedoOutcome outcome = HTABLE_REDO_SENT;
 	MemoryContext caller;
 	char	   *table_name = pnstrdup((const char *) item->table.data, item->table.len);
 
 	if (failure != NULL)
 		return htable_redo_postpone(sender, item) ? failure : NULL;
-	if ((connection = connect_for_item(item, item->user, false)) == NULL)
-		connection = connect_for_item(item, GetUserId(), replay->as_caller);
-	if (connection != NULL)
+	if ((connection = connect_for_item(item, item->user, false, &sender->error)) == NULL)
+		connection = connect_for_item(item, GetUserId(), replay->as_caller, &sender->error);
+	if (connection != NULL && sender->error.status == RC_OK)
 		outcome = htable_redo_send(sender, connection, table_name, item);
-	else
-		outcome = htable_redo_postpone(sender, item) ? HTABLE_REDO_REFUSED : HTABLE_REDO_SENT;
+	else if (htable_redo_postpone(sender, item))
+		outcome = connection != NULL ? HTABLE_REDO_STOPPED : HTABLE_REDO_REFUSED;
 	if (outcome == HTABLE_REDO_SENT)
 		return NULL;
 	CHECK_FOR_INTERRUPTS();

@@ -19,10 +19,13 @@
 #include "access/heapam.h"
 #include "access/toast_internals.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/index.h"
 #include "miscadmin.h"
 #include "storage/bufmgr.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
 /* Attribute numbers.  The columns before COLUMN_KEYS are the fields of HtableRedoHead. */
@@ -54,6 +57,26 @@ htable_refuse_change(PG_FUNCTION_ARGS)
 				 errmsg("table htable_redo has committed rows that are not yet written to HBase"),
 				 errhint("See the view htable_incomplete_commits.")));
 	return PointerGetDatum(NULL);
+}
+
+/*
+ * Row security hides the entries from other roles.  A role with REPLICATION can read them in the WAL anyway, and must
+ * be able to copy the table for a subscription.
+ */
+bool
+htable_redo_may_select(Oid relid, const Bitmapset *columns, Oid role, bool raises)
+{
+	if ((!bms_is_member(COLUMN_KEYS - FirstLowInvalidHeapAttributeNumber, columns) &&
+		 !bms_is_member(COLUMN_ITEMS - FirstLowInvalidHeapAttributeNumber, columns) &&
+		 !bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns)) ||
+		!has_bypassrls_privilege(role) || superuser_arg(role) || has_rolreplication(role) ||
+		strcmp(get_rel_name(relid), "htable_redo") != 0 || !OidIsValid(getExtensionOfObject(RelationRelationId, relid)))
+		return true;
+	if (raises)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("permission denied for table htable_redo"),
+				 errdetail("Its columns \"keys\" and \"items\" have the rows of other tables.")));
+	return false;
 }
 
 Relation

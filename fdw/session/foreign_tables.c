@@ -8,11 +8,13 @@
 #include "access/htup_details.h"
 #include "access/reloptions.h"
 #include "access/table.h"
+#include "access/xact.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 /* Returns an option's value from a catalog's array of options, or NULL. */
@@ -105,6 +107,7 @@ static struct
 {
 	MemoryContext context;
 	List	   *tables;
+	List	   *before_transaction; /* The tables without the transaction's own changes, if it has any. */
 	uint64		invalidations;
 	uint64		listed_at;		/* Value of `invalidations` before `tables` was read. */
 }			indexed = {.invalidations = 1};
@@ -115,31 +118,40 @@ invalidate_indexed_tables(Datum arg, int cacheid, uint32 hashvalue)
 	indexed.invalidations++;
 }
 
-static void
-add_if_indexed(HeapTuple tuple)
+/* With a NULL snapshot, the catalog's current rows are read. */
+static List *
+list_indexed_tables(Snapshot snapshot)
 {
-	Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
-	const char *definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
-												HTABLE_INDEX_DEFINITIONS);
-	MemoryContext caller = MemoryContextSwitchTo(indexed.context);
+	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, snapshot, 0, NULL);
+	List	   *tables = NIL;
+	HeapTuple	tuple;
 
-	if (definitions != NULL)
+	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		HtableIndexedTable *table = palloc_object(HtableIndexedTable);
+		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+		const char *definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
+													HTABLE_INDEX_DEFINITIONS);
+		MemoryContext caller = MemoryContextSwitchTo(indexed.context);
 
-		*table = (HtableIndexedTable) {form->ftrelid, form->ftserver, named_hbase_table(tuple), pstrdup(definitions)};
-		indexed.tables = lappend(indexed.tables, table);
+		if (definitions != NULL)
+		{
+			tables = lappend(tables, palloc_object(HtableIndexedTable));
+			*(HtableIndexedTable *) llast(tables) = (HtableIndexedTable) {
+				form->ftrelid, form->ftserver, named_hbase_table(tuple), pstrdup(definitions)
+			};
+		}
+		MemoryContextSwitchTo(caller);
 	}
-	MemoryContextSwitchTo(caller);
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return tables;
 }
 
 const List *
 htable_indexed_tables(void)
 {
 	uint64		before = indexed.invalidations;
-	Relation	catalog;
-	SysScanDesc scan;
-	HeapTuple	tuple;
 
 	if (likely(indexed.listed_at == before))
 		return indexed.tables;
@@ -149,53 +161,38 @@ htable_indexed_tables(void)
 		CacheRegisterSyscacheCallback(FOREIGNTABLEREL, invalidate_indexed_tables, (Datum) 0);
 	}
 	MemoryContextReset(indexed.context);
-	indexed.tables = NIL;
-	catalog = table_open(ForeignTableRelationId, AccessShareLock);
-	scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
-	while ((tuple = systable_getnext(scan)) != NULL)
-		add_if_indexed(tuple);
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
+	indexed.tables = list_indexed_tables(NULL);
+	indexed.before_transaction = NIL;
+	/* A hook would miss a DROP that precedes the loading of the library. */
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	{
+		Snapshot	copy = RegisterSnapshot(GetCatalogSnapshot(ForeignTableRelationId));
+
+		copy->curcid = FirstCommandId;
+		indexed.before_transaction = list_indexed_tables(copy);
+		UnregisterSnapshot(copy);
+	}
 	indexed.listed_at = before;
 	return indexed.tables;
 }
 
-static const char *
-cluster_option(const ForeignServer *server, const char *name, const char *otherwise)
-{
-	DefElem    *option = htable_option_given(server->options, name);
-
-	return option != NULL ? defGetString(option) : otherwise;
-}
-
-static const char *
-cluster_address(Oid serverid)
-{
-	const ForeignServer *server = GetForeignServerExtended(serverid, FSV_MISSING_OK);
-
-	return server == NULL ? "" : psprintf("%s %s %s", cluster_option(server, "quorum", ""),
-										  cluster_option(server, "bootstrap", ""),
-										  cluster_option(server, "znode_parent", "/hbase"));
-}
-
 bool
-htable_servers_name_same_cluster(Oid one, Oid other)
-{
-	return one == other || strcmp(cluster_address(one), cluster_address(other)) == 0;
-}
-
-Oid
-htable_indexed_foreign_table(Oid serverid, const char *table_name, Oid except)
+htable_rollback_would_restore_indexes(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_indexed_tables())
+	(void) htable_indexed_tables();
+	foreach(lc, indexed.before_transaction)
 	{
 		const HtableIndexedTable *table = lfirst(lc);
+		HtableCluster cluster;
 
-		if (table->relid != except && strcmp(table->table_name, table_name) == 0 &&
-			htable_servers_name_same_cluster(table->serverid, serverid))
-			return table->relid;
+		if (strcmp(table->table_name, table_name) != 0 ||
+			SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(table->relid)))
+			continue;
+		cluster = htable_cluster_of_server(serverid);
+		if (htable_compare_cluster(&cluster, table->serverid) != HTABLE_OTHER_CLUSTER)
+			return true;
 	}
-	return InvalidOid;
+	return false;
 }

@@ -34,6 +34,7 @@ struct HtableHost
 	bool		has_cluster;	/* Without shared_key: `cluster` was located here, or received from another process. */
 	rc_cluster	cluster;
 	uint64		generation;		/* Incremented whenever `cluster` is set. */
+	HtableCluster identity;		/* Zero unless the client belongs to a foreign server with a cluster. */
 };
 
 static uint32 wait_events[RC_WAIT_KINDS];
@@ -262,8 +263,10 @@ host_look_up_cluster_location(void *ctx, uint64_t stale, rc_cluster *cluster, ui
 		found = host->generation;
 		shared = RC_SHARED_KNOWN;
 	}
-	if (shared == RC_SHARED_KNOWN)
-		*generation = found;
+	if (shared != RC_SHARED_KNOWN)
+		return shared;
+	*generation = found;
+	htable_cluster_update(&host->identity, cluster->id);
 	return shared;
 }
 
@@ -273,6 +276,8 @@ host_publish_cluster_location(void *ctx, const rc_cluster *cluster, uint64_t *ge
 	HtableHost *host = ctx;
 	uint64		given = *generation;
 
+	if (cluster != NULL)
+		htable_cluster_update(&host->identity, cluster->id);
 	if (host->shared_key != NULL)
 		htable_shared_cluster_publish(host->shared_key, cluster, &given);
 	else if (cluster != NULL)
@@ -373,6 +378,8 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.file_read = host_file_read;
 	host->hooks.file_close = host_file_close;
 	host->shared_key = options->storage == NULL ? htable_shared_cluster_key(options) : NULL;
+	if (OidIsValid(serverid) && options->storage == NULL)
+		host->identity = htable_cluster_of_server(serverid);
 	host->hooks.shared_look = host_look_up_cluster_location;
 	host->hooks.shared_publish = host_publish_cluster_location;
 	host->cluster_number = options->storage == NULL ? htable_shared_regions_attach(host->shared_key) : 0;
@@ -384,6 +391,12 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.call_over = host_count_finished_rpc;
 	host->hooks.link_changed = host_count_connection_change;
 	return host;
+}
+
+HtableCluster *
+htable_host_cluster(HtableHost *host)
+{
+	return &host->identity;
 }
 
 const rc_host *

@@ -260,6 +260,7 @@ typedef enum HtableCacheKind
 	HTABLE_CACHE_KEPT_FAMILIES,
 	HTABLE_CACHE_ENDPOINTS,		/* Which coprocessor endpoints the table has (endpoints.c). */
 	HTABLE_CACHE_INDEXES,		/* Whether a secondary index may be read (index.c). */
+	HTABLE_CACHE_MISSING_INDEXES,	/* Index tables that the cluster does not have (index_guards.c). */
 	HTABLE_CACHE_SIZES,			/* Regions and size estimates (size_cache.c). */
 	HTABLE_CACHE_SIZING,		/* State of size estimation for the whole cluster, named "" (size_cache.c). */
 	HTABLE_CACHE_PHOENIX,		/* The table's definition in Phoenix's catalog (definition_cache.c). */
@@ -580,10 +581,50 @@ typedef struct HtableIndexedTable
 /* Returns the HtableIndexedTables of this database.  They are valid until the next call. */
 extern const List *htable_indexed_tables(void);
 
-/* Returns an indexed foreign table on this HBase table, other than `except`; or InvalidOid. */
-extern Oid	htable_indexed_foreign_table(Oid serverid, const char *table_name, Oid except);
+/* Has the transaction dropped a foreign table with indexes, which may be on this server's HBase table? */
+extern bool htable_rollback_would_restore_indexes(Oid serverid, const char *table_name);
 
-/* Do the options of two foreign servers spell the same address? */
-extern bool htable_servers_name_same_cluster(Oid one, Oid other);
+/* ---- cluster_ids.c ---- */
+
+#define HTABLE_CLUSTER_MASK_BITS	16
+#define HTABLE_ALL_CLUSTERS			((1 << HTABLE_CLUSTER_MASK_BITS) - 1)
+
+/* What is known of a foreign server's cluster.  The segment of cluster_ids.c needs a new name if this changes. */
+typedef struct HtableCluster
+{
+	uint64		address;		/* Hash of the options that locate the cluster. */
+	uint64		quorum;			/* Hash of "quorum" or "bootstrap", by which releases up to 1.6 name row locks. */
+	uint64		lock_seed;		/* The `quorum` of the cluster's first address. */
+	int			lock_mask;		/* Tells apart the clusters that have one lock_seed, such as those of one ZooKeeper. */
+	uint64		id;				/* Hash of HBase's cluster ID; 0 if that is unknown. */
+	bool		was_located;
+} HtableCluster;
+
+typedef enum HtableClusterMatch
+{
+	HTABLE_OTHER_CLUSTER,
+	HTABLE_MAYBE_SAME,			/* The IDs are equal, or one is unknown. */
+	HTABLE_SAME_ADDRESS
+} HtableClusterMatch;
+
+/* Neither connects to the server, which may have been dropped. */
+extern HtableCluster htable_cluster_of_server(Oid serverid);
+extern HtableClusterMatch htable_compare_cluster(const HtableCluster *cluster, Oid serverid);
+
+/* Records the cluster's ID unless that is empty, and takes over what other sessions know.  Raises no error. */
+extern void htable_cluster_update(HtableCluster *cluster, const char *id);
+extern HtableCluster *htable_host_cluster(HtableHost *host);
+
+/* Finds the first region of a table.  `poll`, which may be NULL, is called whenever the latch is set. */
+extern bool htable_locate_table(HtableConnection *connection, const char *table_name, void (*poll) (void),
+								rc_error *err);
+
+/*
+ * Return a connection's cluster, and locate it if no session has.  If that fails, the first returns NULL, and the
+ * second raises an error that names the table.  Once the second has succeeded, it neither waits nor fails.
+ */
+extern const HtableCluster *htable_try_identify_cluster(HtableConnection *connection, void (*poll) (void),
+														rc_error *err);
+extern const HtableCluster *htable_cluster_of(HtableConnection *connection, const char *table_name);
 
 #endif							/* HTABLE_SESSION_H */

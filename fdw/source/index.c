@@ -11,6 +11,7 @@
 #include "access/htup_details.h"
 #include "catalog/pg_class.h"
 #include "storage/lmgr.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
@@ -302,12 +303,15 @@ htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
 	const char *name = strVal(list_nth(planned, HTABLE_INDEX_NAME));
 	const List *identity = list_nth(planned, HTABLE_INDEX_IDENTITY);
 	List	   *layout = list_nth(planned, HTABLE_INDEX_LAYOUT);
-	const HtableIndexDefinition *own = htable_index_definition_named(table->own_indexes, name);
+	const HtableIndexDefinition *own;
 	const char *obstacle;
 	HtableIndex *index;
 
 	if (layout == NIL)
 	{
+		/* REINDEX does not wait for readers, and a transaction that has locked the table has not noticed it yet. */
+		AcceptInvalidationMessages();
+		own = htable_index_definition_named(htable_mapping_make(table->relid)->own_indexes, name);
 		index = own != NULL && !own->is_invalid ? htable_make_own_index(table, own, &obstacle) : NULL;
 		return index != NULL && (int) index->fingerprint == lthird_int(identity) ? index : NULL;
 	}

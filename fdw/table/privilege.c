@@ -63,7 +63,8 @@ htable_may_read_key(const HtableMapping *mapping)
 		return true;
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
-		if (!may_select_via_table_or_ancestor(mapping->relid, mapping->keys[i].column->name))
+		if (!may_select_via_table_or_ancestor(mapping->relid,
+											  get_attname(mapping->relid, mapping->keys[i].column->attnum, true)))
 			return false;
 	}
 	return mapping->nkeys > 0;

@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 use DBD::Pg qw(:async);
 use HTableBulk;
 use HTableGate;
+use HTableLiar;
 use HTableTest qw(explain_text explain_values how_many messages_of put release_is_before sqlstate_of wait_for);
 use HTableUtils qw(outcome);
 use Test::More;
@@ -21,7 +22,9 @@ my $exclusive = q{write_mode 'transaction', exclusive 'true'};
 my $future = (time + 3600) * 1000;
 my ($table, $key, $case);
 $t->make_server($db, 'gated', hosts => $gate->hosts, release_is_before('2.3') ? (weak_write_check => 'off') : ());
-$t->make_server($db, 'spelled', quorum => "$ENV{HTABLE_QUORUM},$ENV{HTABLE_QUORUM}");
+# This server shares no row locks with the others, as in a session of 1.6 that spells "quorum" differently.
+$t->htool(HTableLiar::other_cluster('/tap_exclusive', 'spelled'));
+$t->make_server($db, 'spelled', znode_parent => '/tap_exclusive');
 HTableBulk::use_staging($db, 'hbase');
 $_->do(q{LOAD 'htable_fdw'}) for $db, $other;
 $gate->watch(qw(ExecService Multi Mutate Get Scan));
@@ -192,7 +195,7 @@ for ([ 'mode through', $other, q{UPDATE through SET n = n + 10 WHERE k = '@a'}, 
 	[ 'a bulk load', $other, q{INSERT INTO loaded (k, n) VALUES ('@a', 50)}, ' a,50,old' ],
 	[ 'a foreign table without the option', $other, q{UPDATE shared SET n = n + 10 WHERE k = '@a'}, ' a,12,old' ],
 	[ 'another database', $neighbor, q{UPDATE shared SET n = n + 10 WHERE k = '@a'}, ' a,12,old' ],
-	[ 'another spelling of quorum', $other, q{UPDATE spelled SET n = n + 10 WHERE k = '@a'}, '40001 a,2,old' ])
+	[ 'a server with other row locks', $other, q{UPDATE spelled SET n = n + 10 WHERE k = '@a'}, '40001 a,2,old' ])
 {
 	my ($name, $session, $sql, $wanted) = @$_;
 	my $waits;

@@ -190,8 +190,8 @@ subtest 'unsent COMMITs of 1.6 are finished' => sub {
 	my $new = session_of($current);
 	ok($arrives->(4), 'by the worker, beside an old session');
 
-	updates_extension('beside it');
 	$strand->(2);
+	updates_extension('beside it, and beside an entry');
 	is(state_of($new, 'TABLE account') . state_of($old, 'TABLE account'), 'HV000HV000', 'both releases see an entry');
 	is(join('', map { $_->selectrow_array('SELECT count(id) FROM htable_incomplete_commits') } $old, $new),
 		'11', '... and list it');
@@ -206,6 +206,18 @@ subtest 'unsent COMMITs of 1.6 are finished' => sub {
 	$pg->start;
 	session_of($current);
 	ok($arrives->(8), 'the worker finishes one after a crash');
+};
+
+subtest 'sessions of 1.6 share their row locks through each server' => sub {
+	begin_with('1.6');
+	$t->make_server($pg->db, 'second', write_mode => 'transaction', bootstrap => $ENV{HTABLE_RS_ADDRESS});
+	$pg->run(qq{CREATE FOREIGN TABLE second (k text OPTIONS (column ':key') COLLATE "C", n int)}
+		. qq{ SERVER second OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
+	my ($old, $new) = map { session_of($_) } '1.6', $current;
+	for my $sql ($lock, $lock =~ s/account/second/r)
+	{
+		is(beside($old, $sql, $new, $sql) . beside($new, $sql, $old, $sql), '55P0355P03', "in both directions: $sql");
+	}
 };
 
 subtest 'a session of 1.5 does not bypass an index' => sub {

@@ -1,5 +1,6 @@
 # index_twins.pl - random transactions with indexes, savepoints and DDL give the rows and SQLSTATEs of a local table.
 #
+# A foreign table of a second server has the same rows.  It may write them only while there is no index.
 # No statement's outcome depends on the order of its rows, since HBase's indexes are checked when a statement ends.
 use strict;
 use warnings;
@@ -23,7 +24,7 @@ my %values = (
 	s => [ map {"'$_'"} '', 'x', 'x ', 'xy', 'y' ], n => [ 0 .. 3 ]);
 my @columns = qw(id a u d f s n);
 my %types = (a => 'int4', u => 'text', d => 'numeric', f => 'float8', s => 'char(2)', n => 'int4');
-my (%seen, @log);
+my (%seen, @log, $has_run_ddl, $redeclaration);
 
 sub value_of { my ($column) = @_; return $column ne 'id' && chance(0.15) ? 'NULL' : pick(@{ $values{$column} }) }
 sub row { my %given = @_; return '(' . join(', ', map { $given{$_} // value_of($_) } @columns) . ')' }
@@ -32,7 +33,7 @@ sub assignment { my ($column) = @_; return "$column = " . value_of($column) }
 
 sub predicate
 {
-	my $c = pick(qw(a a u u d f s));
+	my $c = pick(qw(a a u u d f s n));
 	my ($x, $y) = map { pick(@{ $values{$c} }) } 1, 2;
 	return pick("$c = $x", "$c = $x", "$c IN ($x, $y)", "$c BETWEEN $x AND $y", "$c > $x AND $c < $y", "$c IS NULL",
 		"($c = $x OR $c IS NULL)", "$c = $x AND id > 10", "a = 1 AND $c <= $x", "a IS NULL AND $c = $x", "u LIKE 'a%'");
@@ -43,6 +44,7 @@ sub query
 	my $order = pick(qw(a u d f s)) . pick(', id', ' DESC, id DESC', ' NULLS FIRST, id');
 	return pick(('SELECT * FROM t WHERE ' . predicate()) x 4, "SELECT * FROM t ORDER BY $order LIMIT 3",
 		'SELECT * FROM t WHERE ' . predicate() . " ORDER BY $order LIMIT 2", 'SELECT min(a), max(u) FROM t',
+		'SELECT * FROM t WHERE ' . assignment('id') . ' FOR ' . pick('UPDATE', 'KEY SHARE'),
 		'SELECT t.* FROM t JOIN (VALUES (1), (2), (NULL)) v (x) ON a = x');
 }
 
@@ -72,7 +74,58 @@ sub ddl
 	return pick(("CREATE INDEX $name ON t ($list)") x 3, "CREATE UNIQUE INDEX IF NOT EXISTS $name ON t (a, d)",
 		"DROP INDEX $name", "REINDEX INDEX $name", "ALTER INDEX $name RENAME TO $other",
 		'ALTER TABLE t DROP CONSTRAINT by_u, ADD CONSTRAINT by_u UNIQUE (u)',
-		'ALTER TABLE t RENAME a TO z; ALTER TABLE t RENAME z TO a', 'ALTER TABLE t DROP n, ADD n int');
+		'ALTER TABLE t RENAME a TO z; ALTER TABLE t RENAME z TO a', 'ALTER TABLE t DROP n, ADD n int',
+		'REINDEX TABLE t', "COMMENT ON INDEX $name IS 'x'", 'ALTER TABLE t RENAME TO z; ALTER TABLE z RENAME TO t',
+		'ALTER TABLE t RENAME CONSTRAINT by_u TO z; ALTER TABLE t RENAME CONSTRAINT z TO by_u',
+		q{DO $$ DECLARE s text = current_schema; BEGIN EXECUTE format('ALTER TABLE t SET SCHEMA %1$s_away;}
+		. q{ ALTER TABLE %1$s_away.t SET SCHEMA %1$s', s); END $$},
+		("ALTER TABLE t DROP n, ADD n int NOT NULL DEFAULT 2; CREATE INDEX $name ON t (n); UPDATE t SET n = n;"
+			. ' ALTER TABLE t ALTER n DROP NOT NULL, ALTER n DROP DEFAULT; UPDATE t SET n = NULL WHERE id < 20') x 2);
+}
+
+sub write_of_second_table
+{
+	return pick('INSERT INTO second (id, a) VALUES (' . value_of('id') . ', NULL) ON CONFLICT DO NOTHING',
+		'UPDATE second SET ' . assignment(pick(qw(f s))) . ' WHERE id < 20',
+		'DELETE FROM second WHERE ' . assignment('id'));
+}
+
+# Runs statements that must leave the rows of the foreign table as they are.
+sub only_foreign
+{
+	my ($sql, $expected) = @_;
+	my $found = outcome($foreign, $sql);
+	push @log, "foreign only: $sql";
+	die join("\n", @log, "expected: $expected", "foreign: $found", $foreign->errstr // ''), "\n" if $found ne $expected;
+	return $has_run_ddl = 1;
+}
+
+sub attempt_to_bypass_indexes
+{
+	my $mode = pick(qw(through transaction));
+	$seen{bypass}++;
+	$foreign->do("SAVEPOINT bypass; SET LOCAL htable_fdw.write_mode = $mode");
+	my $write = write_of_second_table();
+	only_foreign(chance(0.5) ? ($write, 'SQLSTATE 0A000') :
+		("DROP FOREIGN TABLE t, second CASCADE; $redeclaration; $write; SELECT 1", 1));
+	return $foreign->do('ROLLBACK TO bypass; RELEASE bypass');
+}
+
+sub write_without_indexes
+{
+	my $indexes = $local->selectcol_arrayref(q{SELECT indexname FROM pg_indexes WHERE schemaname = 'twin'}
+		. q{ AND indexname ~ '^i'});
+	$seen{second}++;
+	both($_) for 'ALTER TABLE t DROP CONSTRAINT by_u', map {"DROP INDEX $_"} @$indexes;
+	both(write_of_second_table()) for 1 .. 3;
+	both($_) for first_indexes();
+	return $has_run_ddl = 1;
+}
+
+sub first_indexes
+{
+	return 'ALTER TABLE t ADD CONSTRAINT by_u UNIQUE (u)', 'CREATE UNIQUE INDEX i0 ON t (a, d)',
+		'CREATE INDEX i1 ON t (' . pick('f, s', 's, f') . ')';
 }
 
 # Runs a statement on both tables, and returns whether it has succeeded.
@@ -87,16 +140,31 @@ sub both
 	return $found !~ /^SQLSTATE/;
 }
 
-sub statement { return chance(0.012) ? ddl() : chance(0.4) ? query() : write_statement() }
+sub statement
+{
+	return chance(0.4) ? query() : write_statement() if chance(0.97);
+	$has_run_ddl = 1;
+	return ddl();
+}
+
+# A later build would repair a missing entry, so the indexes are checked after each transaction with DDL.
+sub check_entries
+{
+	only_foreign(q{SELECT reason FROM htable_check_table('t') WHERE bad > 0}, '') if $has_run_ddl;
+	return $has_run_ddl = 0;
+}
 
 sub transaction
 {
+	check_entries();
 	@log = ();
+	return write_without_indexes() if ++$seen{transactions} % 70 == 35;
 	return both(statement()) if chance(0.3);
 	both($_) for 'BEGIN', 'SAVEPOINT s';
 	$foreign->do(q{SET LOCAL htable_fdw.pending_memory = '16kB'}) if chance(0.2);
 	for (0 .. rand 7)
 	{
+		attempt_to_bypass_indexes() if chance(0.04);
 		both(both(statement()) && chance(0.9)
 			? pick('SAVEPOINT s', 'RELEASE s; SAVEPOINT s', query()) : 'ROLLBACK TO s');
 	}
@@ -104,7 +172,8 @@ sub transaction
 }
 
 $_->do('SET client_min_messages = warning') for $local, $foreign;
-$local->do('CREATE SCHEMA twin; SET search_path = twin');
+$local->do('CREATE SCHEMA twin; CREATE SCHEMA twin_away; CREATE SCHEMA public_away; SET search_path = twin');
+$t->make_server($foreign, 'second', bootstrap => "$ENV{HTABLE_RS_ADDRESS},$ENV{HTABLE_MASTER_ADDRESS}");
 for my $layout ('plain', 'salted')
 {
 	my $name = $t->table($layout);
@@ -121,21 +190,26 @@ for my $layout ('plain', 'salted')
 	$local->do(create_twin($declaration, 't'));
 	$foreign->do($_) for qq{SELECT htable_create_table('hbase', '$name', '["a", "b", "c"]')},
 		create_foreign($declaration, 't', $name);
+	# The second table lacks the column that the DDL replaces.
+	my $without_n = { %$declaration, columns => [ grep { $_->{name} ne 'n' } @{ $declaration->{columns} } ] };
+	$redeclaration = join '; ', create_foreign($without_n, 'second', $name);
+	$foreign->do($redeclaration =~ s/SERVER hbase/SERVER second/r);
+	$local->do('CREATE VIEW second AS SELECT id, a, u, d, f, s FROM t');
 	# Rows that few predicates match make the indexes worth using.
 	both($_) for q{INSERT INTO t SELECT i, i, 'z' || i, -i, -i, 'z', 0 FROM generate_series(1000, 2500) i},
-		'ALTER TABLE t ADD CONSTRAINT by_u UNIQUE (u)', 'CREATE UNIQUE INDEX i0 ON t (a, d)',
-		'CREATE INDEX i1 ON t (' . ($salt ? 'f, s)' : 's, f)'), 'ANALYZE t',
-		'CREATE VIEW shown AS SELECT id, a, u FROM t';
+		first_indexes(), 'ANALYZE t', 'CREATE VIEW shown AS SELECT id, a, u FROM t';
 	is(eval { transaction() for 1 .. $transactions / 2; both('TABLE t'); '' } // $@, '',
 		"$layout keys: equal outcomes");
 	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
 	is(outcome($foreign, q{SELECT reason FROM htable_check_table('t') WHERE bad > 0}), '', 'no entry is missing');
-	$foreign->do('DROP FOREIGN TABLE t CASCADE');
+	$foreign->do('DROP FOREIGN TABLE t, second CASCADE');
 	$local->do('DROP TABLE t CASCADE');
 }
 cmp_ok($seen{index}, '>', $transactions / 20, 'queries have used the indexes');
 cmp_ok($seen{'SQLSTATE 23505'}, '>', $transactions / 20, 'writes have met duplicates');
+ok($seen{bypass} && $seen{second}, 'the second server has been refused, and has written');
 note explain \%seen;
-$foreign->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
+$foreign->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes'
+	. q{ WHERE server_name = 'hbase'});
 $_->disconnect for $local, $foreign;
 done_testing();

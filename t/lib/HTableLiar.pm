@@ -60,6 +60,15 @@ sub znode
 	return "znode\t$path\t" . escape($data);
 }
 
+# Returns the lines of HTool after which a znode parent leads to the sandbox's servers, but has this cluster ID.
+sub other_cluster
+{
+	my ($parent, $id) = @_;
+	return znode("$parent/hbaseid", "PBUF\x0A" . chr(length $id) . $id),
+		znode("$parent/meta-region-server", meta_znode(split /:/, $ENV{HTABLE_RS_ADDRESS})),
+		znode("$parent/master", meta_znode(split /:/, $ENV{HTABLE_MASTER_ADDRESS}));
+}
+
 sub server
 {
 	my ($self, $db, $name, %options) = @_;

@@ -236,6 +236,23 @@ is_finished_by('TABLE debit', 'a promoted standby finishes the COMMIT');
 
 is(state_of($pg->db, "SET LOCAL ROLE $_"), '42501', "permission is denied: $_")
 	for 'reader; TABLE htable_redo', 'mighty; UPDATE htable_redo SET unsent = 1', 'mighty; DELETE FROM htable_redo';
+# A large entry stays until a later COMMIT removes it.
+$pg->run(q{INSERT INTO debit SELECT 'confidential' || repeat('x', 9000) || i FROM generate_series(1, 2) i},
+	'GRANT SELECT ON ALL TABLES IN SCHEMA public TO mighty');
+$pg->run('CREATE ROLE backup LOGIN BYPASSRLS IN ROLE pg_read_all_data', 'CREATE ROLE copier BYPASSRLS REPLICATION',
+	'CREATE VIEW window_on_redo AS TABLE htable_redo', 'ALTER VIEW window_on_redo OWNER TO mighty',
+	'GRANT SELECT ON htable_redo, window_on_redo TO copier, reader');
+my $search = q{SELECT count(*) FROM htable_redo WHERE position('confidential' IN items) > 0};
+is(join('', map { $pg->value("SET LOCAL ROLE $_; $search") } qw(NONE copier reader)), '110',
+	'only superusers and replication see the values');
+is(state_of($pg->db, "SET LOCAL ROLE $_"), '42501', "BYPASSRLS shows nothing: $_")
+	for "backup; $search", 'reader; TABLE window_on_redo', 'mighty; COPY htable_redo TO STDOUT',
+	map {"mighty; SELECT $_ FROM htable_redo r"} qw(keys items r);
+cmp_ok($pg->value('SET LOCAL ROLE mighty; SELECT count(id) FROM htable_redo'), '>', 0, '... but the other columns');
+$pg->run('DROP VIEW window_on_redo', 'ALTER DATABASE app SET session_preload_libraries = plpgsql');
+is(state_of($pg->session, "SET LOCAL ROLE backup; $search"), '42501', 'a query loads the library for that');
+$pg->run('ALTER DATABASE app RESET session_preload_libraries');
+ok($pg->shell('PGOPTIONS= pg_dump -U backup app >/dev/null'), 'a backup role can run pg_dump');
 $pg->run('CREATE PUBLICATION everything FOR ALL TABLES', q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
 my @sessions = map { $pg->session } 1, 2;
 for my $number (1 .. 20)

@@ -1,0 +1,166 @@
+/*
+ * cluster_ids.c
+ *		Tells which foreign servers lead to the same HBase cluster.
+ *
+ * A server's address is the text of the options that locate its cluster.  Whenever a session learns where a cluster
+ * is, it records the cluster's ID for that address in shared memory.  So comparing two servers needs no RPC.
+ *
+ * Entries are never removed, and only their IDs change, so the locks of a row keep their names until a restart.
+ */
+#include "session.h"
+
+#include "commands/defrem.h"
+#include "common/hashfn.h"
+#include "storage/spin.h"
+
+/* Addresses beyond this number have no known ID in other sessions, and share row locks only by their text. */
+#define MAX_ADDRESSES	1024
+
+static struct KnownClusters
+{
+	slock_t		mutex;
+	int			n;
+	HtableCluster entries[MAX_ADDRESSES];
+}		   *known = NULL;
+
+static void
+init_known_clusters(void *memory)
+{
+	SpinLockInit(&((struct KnownClusters *) memory)->mutex);
+	((struct KnownClusters *) memory)->n = 0;
+}
+
+static uint64
+hash_text(const char *text, uint64 seed)
+{
+	return hash_bytes_extended((const unsigned char *) text, (int) strlen(text), seed);
+}
+
+static const char *
+server_option(const ForeignServer *server, const char *name, const char *otherwise)
+{
+	DefElem    *option = server != NULL ? htable_option_given(server->options, name) : NULL;
+
+	return option != NULL ? defGetString(option) : otherwise;
+}
+
+/* The first address of a cluster names its locks for all later ones. */
+static HtableCluster *
+add_entry(const HtableCluster *cluster, uint64 id)
+{
+	HtableCluster *added = &known->entries[known->n];
+	int			same_quorum = 0;
+
+	*added = *cluster;
+	for (const HtableCluster *each = known->entries; each < added; each++)
+	{
+		same_quorum += each->quorum == cluster->quorum;
+		if (each->id != id)
+			continue;
+		added->lock_seed = each->lock_seed;
+		added->lock_mask = each->lock_mask;
+	}
+	if (added->lock_mask == HTABLE_ALL_CLUSTERS)
+		added->lock_mask = 1 << same_quorum % HTABLE_CLUSTER_MASK_BITS;
+	known->n++;
+	return added;
+}
+
+void
+htable_cluster_update(HtableCluster *cluster, const char *id)
+{
+	uint64		hash = id[0] != '\0' ? hash_text(id, 0) : 0;
+	HtableCluster *entry = NULL;
+
+	if (hash != 0)
+		cluster->id = hash;
+	if (known == NULL || cluster->address == 0)
+		return;
+	SpinLockAcquire(&known->mutex);
+	for (int i = 0; i < known->n && entry == NULL; i++)
+		entry = known->entries[i].address == cluster->address ? &known->entries[i] : NULL;
+	if (entry == NULL && hash != 0 && known->n < MAX_ADDRESSES)
+		entry = add_entry(cluster, hash);
+	if (entry != NULL && hash != 0)
+		entry->id = hash;
+	if (entry != NULL)
+		*cluster = *entry;
+	SpinLockRelease(&known->mutex);
+}
+
+HtableCluster
+htable_cluster_of_server(Oid serverid)
+{
+	const ForeignServer *server = GetForeignServerExtended(serverid, FSV_MISSING_OK);
+	const char *bootstrap = server_option(server, "bootstrap", "");
+	uint64		quorum = hash_text(server_option(server, "quorum", bootstrap), 0);
+	uint64		address = hash_text(server_option(server, "znode_parent", "/hbase"), hash_text(bootstrap, quorum));
+	HtableCluster cluster = {
+		hash_text(server_option(server, "hosts", ""), address), quorum, quorum, HTABLE_ALL_CLUSTERS
+	};
+
+	if (known == NULL && server != NULL)
+		known = compat_shared_segment("htable_fdw_cluster_ids", sizeof(*known), init_known_clusters);
+	htable_cluster_update(&cluster, "");
+	return cluster;
+}
+
+HtableClusterMatch
+htable_compare_cluster(const HtableCluster *cluster, Oid serverid)
+{
+	HtableCluster other = htable_cluster_of_server(serverid);
+
+	if (cluster->address == other.address)
+		return HTABLE_SAME_ADDRESS;
+	return cluster->id != 0 && other.id != 0 && cluster->id != other.id ? HTABLE_OTHER_CLUSTER : HTABLE_MAYBE_SAME;
+}
+
+bool
+htable_locate_table(HtableConnection *connection, const char *table_name, void (*poll) (void), rc_error *err)
+{
+	rc_regionwalk *walk;
+	const rc_bytes *start;
+	volatile rc_status status;
+
+	htable_session_set_deadline(connection);
+	if (rc_regionwalk_open(htable_session_client(connection), htable_text_bytes(table_name), &walk, err) != RC_OK)
+		return false;
+	PG_TRY();
+	{
+		while ((status = rc_regionwalk_next(walk, &start, err)) == RC_INTERRUPTED)
+		{
+			CHECK_FOR_INTERRUPTS();
+			if (poll != NULL)
+				poll();
+		}
+	}
+	PG_FINALLY();
+	{
+		rc_regionwalk_close(walk);
+	}
+	PG_END_TRY();
+	return status == RC_OK;
+}
+
+/* Locating hbase:meta takes only the answer that any other operation needs first. */
+const HtableCluster *
+htable_try_identify_cluster(HtableConnection *connection, void (*poll) (void), rc_error *err)
+{
+	HtableCluster *cluster = htable_host_cluster(htable_session_host(connection));
+
+	htable_cluster_update(cluster, "");
+	return cluster->id != 0 || htable_locate_table(connection, "hbase:meta", poll, err) ? cluster : NULL;
+}
+
+const HtableCluster *
+htable_cluster_of(HtableConnection *connection, const char *table_name)
+{
+	HtableCluster *cluster = htable_host_cluster(htable_session_host(connection));
+	rc_error	err;
+
+	if (unlikely(cluster->id == 0 && !cluster->was_located) &&
+		htable_try_identify_cluster(connection, NULL, &err) == NULL)
+		htable_raise(connection, table_name, &err);
+	cluster->was_located = true;
+	return cluster;
+}
