@@ -36,6 +36,8 @@ suite_previous_release() (
     PREVIOUS_LEFT_OUT+=" $(tests_of_repository)"
     LANES=()
     unset HTABLE_TEST_ALL HTABLE_TEST_SEED
+    # The scripts run in their short form, and a listed difference may leave one waiting for a lock.
+    export HTABLE_TEST_TIMEOUT=${HTABLE_TEST_TIMEOUT:-600}
     trap suites_stop EXIT
     trap 'exit 130' INT TERM
     mkdir -p "$LOGS"
