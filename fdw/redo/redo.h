@@ -310,17 +310,29 @@ extern void htable_redo_before_read(const rc_read *read);
 /* Likewise before a write without a read, of one row or, with an empty key, of the whole table. */
 extern void htable_redo_before_write(const char *table_name, rc_bytes key);
 
-/* ---- redo_worker.c ---- */
+/* ---- redo_presence.c ---- */
 
 /* Starts a database's worker, or returns false if none is free.  Raises no error. */
 extern bool htable_redo_start_worker(Oid database);
 extern bool htable_redo_has_worker(Oid database);
 
+/* The lock that keeps a database's worker single.  It is independent of transactions, and is never waited for. */
+extern LOCKTAG htable_redo_worker_lock_tag(Oid database);
+extern bool htable_redo_lock_worker(Oid database);
+extern void htable_redo_unlock_worker(Oid database);
+
+/*
+ * After htable_redo_become_worker, a poll applies a reload.  If a command waits for the database to be unused, the
+ * worker is leaving, and a later poll exits.
+ */
+extern void htable_redo_become_worker(void);
+extern void htable_redo_worker_poll(void);
+extern bool htable_redo_worker_is_leaving(void);
+
+/* ---- redo_worker.c ---- */
+
 /* Sees to it that abandoned entries have workers.  Each transaction calls it before it commits. */
 extern void htable_redo_ensure_workers(void);
-
-/* In a worker, applies a reload, and exits if a command waits for the database to be unused. */
-extern void htable_redo_worker_poll(void);
 
 /* ---- redo_drop.c ---- */
 

@@ -8,7 +8,6 @@
 #include "redo.h"
 
 #include "access/xact.h"
-#include "catalog/pg_database.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
 #include "storage/ipc.h"
@@ -24,9 +23,6 @@
 /* Interval at which the worker looks for changes. */
 #define POLL_MS			250
 
-/* How long the worker keeps trying once a command waits for its database.  Such a command waits for five seconds. */
-#define LAST_ATTEMPTS_MS	2000
-
 /* Interval at which a session looks for entries without a worker. */
 #define SESSION_POLL_MS	1000
 
@@ -34,47 +30,6 @@
 #define CONNECTION_PATIENCE_MS	5000
 
 PGDLLEXPORT void htable_redo_retry_main(Datum database);
-
-static bool is_worker = false;
-static int64 leaves_at = 0;		/* When the worker must exit for such a command, or 0. */
-
-static LOCKTAG
-worker_lock_tag(Oid database)
-{
-	return htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
-}
-
-/* Takes the lock that keeps a database's worker single, or returns false.  It is independent of transactions. */
-static bool
-lock_worker(Oid database)
-{
-	LOCKTAG		tag = worker_lock_tag(database);
-
-	return LockAcquire(&tag, ExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL;
-}
-
-static void
-unlock_worker(Oid database)
-{
-	LOCKTAG		tag = worker_lock_tag(database);
-
-	LockRelease(&tag, ExclusiveLock, true);
-}
-
-bool
-htable_redo_has_worker(Oid database)
-{
-	if (!lock_worker(database))
-		return true;
-	unlock_worker(database);
-	return false;
-}
-
-bool
-htable_redo_start_worker(Oid database)
-{
-	return htable_start_finisher("htable_redo_retry_main", database, 1, NULL);
-}
 
 /* Returns the ID of a slot's entry if it needs a worker, or else 0. */
 static int64
@@ -160,41 +115,6 @@ make_pass(uint32 number, bool logs)
 	}
 }
 
-void
-htable_redo_worker_poll(void)
-{
-	LOCKTAG		tag;
-
-	if (!is_worker)
-		return;
-	/* A wait for HBase must hold back neither VACUUM nor CREATE INDEX CONCURRENTLY. */
-	InvalidateCatalogSnapshot();
-	if (ConfigReloadPending)
-	{
-		ConfigReloadPending = false;
-		ProcessConfigFile(PGC_SIGHUP);
-	}
-	/* Commands that drop, copy or rename a database hold a lock that keeps new connections out. */
-	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, MyDatabaseId, 0);
-	if (LockAcquire(&tag, RowExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL)
-	{
-		LockRelease(&tag, RowExclusiveLock, true);
-		leaves_at = 0;
-		return;
-	}
-	if (leaves_at == 0)
-		leaves_at = htable_instant_now() + LAST_ATTEMPTS_MS;
-	if (htable_instant_now() < leaves_at)
-		return;
-	error_context_stack = NULL;
-	ereport(WARNING, (errmsg("leaving database %u to a command that drops, copies or alters it", MyDatabaseId),
-					  errdetail("If it is dropped, HBase will not get the rows of its incomplete commits.")));
-	/* The successor connects when that command has ended. */
-	unlock_worker(MyDatabaseId);
-	(void) htable_redo_start_worker(MyDatabaseId);
-	proc_exit(0);
-}
-
 static void
 wake_worker(void)
 {
@@ -220,7 +140,7 @@ make_pass_and_pause(uint32 number)
 	{
 		htable_host_sleep(POLL_MS);
 		htable_redo_worker_poll();
-		if (leaves_at != 0)
+		if (htable_redo_worker_is_leaving())
 			break;
 	}
 }
@@ -232,7 +152,7 @@ htable_redo_retry_main(Datum database)
 	uint32		number;
 
 	/* The lock comes first, so that sessions start no further workers while this one waits to connect. */
-	if (!lock_worker(DatumGetObjectId(database)))
+	if (!htable_redo_lock_worker(DatumGetObjectId(database)))
 		return;
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	number = (uint32) htable_finisher_begin(database);
@@ -241,16 +161,17 @@ htable_redo_retry_main(Datum database)
 	htable_redo_search(true);
 	start_other_workers();
 	CommitTransactionCommand();
-	is_worker = true;
+	htable_redo_become_worker();
 	enable_timeout_every(RegisterTimeout(USER_TIMEOUT, wake_worker), GetCurrentTimestamp(), POLL_MS);
 	/* The lock is released before the last look, since the worker for a new entry exits if it is taken. */
 	do
 	{
 		make_pass_and_pause(number++);
-		unlock_worker(MyDatabaseId);
+		htable_redo_unlock_worker(MyDatabaseId);
 	} while (sum_of_abandoned_ids() != 0 &&
-			 (leaves_at != 0 || !htable_start_finisher("htable_redo_retry_main", MyDatabaseId, number, NULL)) &&
-			 lock_worker(MyDatabaseId));
+			 (htable_redo_worker_is_leaving() ||
+			  !htable_start_finisher("htable_redo_retry_main", MyDatabaseId, number, NULL)) &&
+			 htable_redo_lock_worker(MyDatabaseId));
 }
 
 /* ---- sessions ---- */
@@ -276,7 +197,7 @@ start_workers(void *arg)
 static bool
 serve_at_connection(void *arg)
 {
-	LOCKTAG		tag = worker_lock_tag(MyDatabaseId);
+	LOCKTAG		tag = htable_redo_worker_lock_tag(MyDatabaseId);
 
 	if (htable_redo_shared() != NULL)
 		htable_redo_search(false);

@@ -615,6 +615,8 @@ extern HtableClusterMatch htable_compare_cluster(const HtableCluster *cluster, O
 extern void htable_cluster_update(HtableCluster *cluster, const char *id);
 extern HtableCluster *htable_host_cluster(HtableHost *host);
 
+/* ---- cluster_lookup.c ---- */
+
 /* Finds the first region of a table.  `poll`, which may be NULL, is called whenever the latch is set. */
 extern bool htable_locate_table(HtableConnection *connection, const char *table_name, void (*poll) (void),
 								rc_error *err);

@@ -1,0 +1,101 @@
+/*
+ * redo_presence.c
+ *		Keeps a database's worker (redo_worker.c) single, and makes it leave for a command that needs the database.
+ */
+#include "redo.h"
+
+#include "catalog/pg_database.h"
+#include "miscadmin.h"
+#include "postmaster/interrupt.h"
+#include "storage/ipc.h"
+#include "utils/snapmgr.h"
+
+/* How long the worker keeps trying once a command waits for its database.  Such a command waits for five seconds. */
+#define LAST_ATTEMPTS_MS	2000
+
+static bool is_worker = false;
+static int64 leaves_at = 0;		/* When the worker must exit for such a command, or 0. */
+
+LOCKTAG
+htable_redo_worker_lock_tag(Oid database)
+{
+	return htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
+}
+
+bool
+htable_redo_lock_worker(Oid database)
+{
+	LOCKTAG		tag = htable_redo_worker_lock_tag(database);
+
+	return LockAcquire(&tag, ExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL;
+}
+
+void
+htable_redo_unlock_worker(Oid database)
+{
+	LOCKTAG		tag = htable_redo_worker_lock_tag(database);
+
+	LockRelease(&tag, ExclusiveLock, true);
+}
+
+bool
+htable_redo_has_worker(Oid database)
+{
+	if (!htable_redo_lock_worker(database))
+		return true;
+	htable_redo_unlock_worker(database);
+	return false;
+}
+
+bool
+htable_redo_start_worker(Oid database)
+{
+	return htable_start_finisher("htable_redo_retry_main", database, 1, NULL);
+}
+
+void
+htable_redo_become_worker(void)
+{
+	is_worker = true;
+}
+
+bool
+htable_redo_worker_is_leaving(void)
+{
+	return leaves_at != 0;
+}
+
+void
+htable_redo_worker_poll(void)
+{
+	LOCKTAG		tag;
+
+	if (!is_worker)
+		return;
+	/* A wait for HBase must hold back neither VACUUM nor CREATE INDEX CONCURRENTLY. */
+	InvalidateCatalogSnapshot();
+	if (ConfigReloadPending)
+	{
+		ConfigReloadPending = false;
+		ProcessConfigFile(PGC_SIGHUP);
+	}
+	/* Commands that drop, copy or rename a database hold a lock that keeps new connections out. */
+	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, MyDatabaseId, 0);
+	if (LockAcquire(&tag, RowExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL)
+	{
+		LockRelease(&tag, RowExclusiveLock, true);
+		leaves_at = 0;
+		return;
+	}
+	if (leaves_at == 0)
+		leaves_at = htable_instant_now() + LAST_ATTEMPTS_MS;
+	if (htable_instant_now() < leaves_at)
+		return;
+	error_context_stack = NULL;
+	ereport(WARNING, (errmsg("leaving database %u to a command that drops, copies or alters it", MyDatabaseId),
+					  errdetail("If it is dropped, HBase will not get the rows of its incomplete commits.")));
+	/* The successor connects when that command has ended. */
+	htable_redo_unlock_worker(MyDatabaseId);
+	(void) htable_redo_start_worker(MyDatabaseId);
+	proc_exit(0);
+}

@@ -1,0 +1,57 @@
+/*
+ * cluster_lookup.c
+ *		Locates a table or a connection's cluster, without reading rows.
+ */
+#include "session.h"
+
+#include "miscadmin.h"
+
+bool
+htable_locate_table(HtableConnection *connection, const char *table_name, void (*poll) (void), rc_error *err)
+{
+	rc_regionwalk *walk;
+	const rc_bytes *start;
+	volatile rc_status status;
+
+	htable_session_set_deadline(connection);
+	if (rc_regionwalk_open(htable_session_client(connection), htable_text_bytes(table_name), &walk, err) != RC_OK)
+		return false;
+	PG_TRY();
+	{
+		while ((status = rc_regionwalk_next(walk, &start, err)) == RC_INTERRUPTED)
+		{
+			CHECK_FOR_INTERRUPTS();
+			if (poll != NULL)
+				poll();
+		}
+	}
+	PG_FINALLY();
+	{
+		rc_regionwalk_close(walk);
+	}
+	PG_END_TRY();
+	return status == RC_OK;
+}
+
+/* Locating hbase:meta takes only the answer that any other operation needs first. */
+const HtableCluster *
+htable_try_identify_cluster(HtableConnection *connection, void (*poll) (void), rc_error *err)
+{
+	HtableCluster *cluster = htable_host_cluster(htable_session_host(connection));
+
+	htable_cluster_update(cluster, "");
+	return cluster->id != 0 || htable_locate_table(connection, "hbase:meta", poll, err) ? cluster : NULL;
+}
+
+const HtableCluster *
+htable_cluster_of(HtableConnection *connection, const char *table_name)
+{
+	HtableCluster *cluster = htable_host_cluster(htable_session_host(connection));
+	rc_error	err;
+
+	if (unlikely(cluster->id == 0 && !cluster->was_located) &&
+		htable_try_identify_cluster(connection, NULL, &err) == NULL)
+		htable_raise(connection, table_name, &err);
+	cluster->was_located = true;
+	return cluster;
+}
