@@ -222,10 +222,9 @@ htable_refuse_if_indexes_in_doubt(Oid serverid, const char *table_name)
 	foreach(lc, xact.tables_in_doubt)
 	{
 		const HtableIndexTable *table = lfirst(lc);
-		HtableCluster cluster = htable_cluster_of_server(serverid);
 
 		if (strcmp(table->indexed_table, table_name) == 0 &&
-			htable_compare_cluster(&cluster, table->serverid) != HTABLE_OTHER_CLUSTER)
+			htable_compare_servers(serverid, table->serverid) != HTABLE_OTHER_CLUSTER)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot change HBase table \"%s\" at once after a change of its indexes",

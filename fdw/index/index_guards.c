@@ -164,14 +164,13 @@ void
 htable_exclude_other_writers(Oid relid, const char *table_name, bool are_locked)
 {
 	Oid			serverid = GetForeignServerIdByRelId(relid);
-	HtableCluster cluster = htable_cluster_of_server(serverid);
 	ListCell   *lc;
 
 	foreach(lc, htable_foreign_tables_naming(serverid, table_name))
 	{
 		Oid			other = lfirst_oid(lc);
 		HtableClusterMatch match = other == relid || !htable_is_writable(other) ? HTABLE_OTHER_CLUSTER :
-			htable_compare_cluster(&cluster, GetForeignServerIdByRelId(other));
+			htable_compare_servers(serverid, GetForeignServerIdByRelId(other));
 
 		if (match == HTABLE_OTHER_CLUSTER)
 			continue;
@@ -185,7 +184,6 @@ void
 htable_refuse_second_writer(Oid relid, const char *table_name)
 {
 	Oid			serverid = GetForeignServerIdByRelId(relid);
-	HtableCluster cluster = htable_cluster_of_server(serverid);
 	Oid			indexed = InvalidOid;
 	ListCell   *lc;
 
@@ -194,7 +192,7 @@ htable_refuse_second_writer(Oid relid, const char *table_name)
 		const HtableIndexedTable *table = lfirst(lc);
 
 		if (table->relid != relid && strcmp(table->table_name, table_name) == 0 &&
-			htable_compare_cluster(&cluster, table->serverid) == HTABLE_SAME_ADDRESS)
+			htable_compare_servers(serverid, table->serverid) == HTABLE_SAME_ADDRESS)
 			indexed = table->relid;
 	}
 	if (!OidIsValid(indexed) || !htable_is_writable(relid))

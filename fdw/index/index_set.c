@@ -78,7 +78,7 @@ htable_index_set_open(HtableConnection *connection, HtableMapping *table, List *
 HtableIndexSet *
 htable_index_set_of_table(HtableConnection *connection, Oid relid)
 {
-	Relation	rel = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
+	Relation	rel = try_relation_open(relid, AccessShareLock);
 	HtableMapping *table;
 
 	if (rel == NULL)

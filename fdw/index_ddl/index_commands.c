@@ -71,21 +71,22 @@ table_of_index(HtableIndexCommand *command, const RangeVar *name)
 			fetch_search_path(true))
 	{
 		Oid			relid = htable_table_of_own_index(lfirst_oid(lc), name->relname, InvalidOid);
-		Oid			second = htable_table_of_own_index(lfirst_oid(lc), name->relname, relid);
+		Oid			second;
 
 		if (OidIsValid(get_relname_relid(name->relname, lfirst_oid(lc))))
 		{
 			command->hidden = OidIsValid(relid) ? name->relname : command->hidden;
 			break;
 		}
-		if (OidIsValid(second))
+		if (!OidIsValid(relid))
+			continue;
+		if (OidIsValid(second = htable_table_of_own_index(lfirst_oid(lc), name->relname, relid)))
 			ereport(ERROR,
 					(errcode(ERRCODE_AMBIGUOUS_ALIAS), errmsg("index name \"%s\" is ambiguous", name->relname),
 					 errdetail("Foreign tables \"%s\" and \"%s\" both have an index of that name.",
 							   get_rel_name(relid), get_rel_name(second)),
 					 errhint("ALTER TABLE ... SET SCHEMA gives an index a free name, even in the same schema.")));
-		if (OidIsValid(relid))
-			return relid;
+		return relid;
 	}
 	return InvalidOid;
 }

@@ -114,3 +114,11 @@ htable_compare_cluster(const HtableCluster *cluster, Oid serverid)
 		return HTABLE_SAME_ADDRESS;
 	return cluster->id != 0 && other.id != 0 && cluster->id != other.id ? HTABLE_OTHER_CLUSTER : HTABLE_MAYBE_SAME;
 }
+
+HtableClusterMatch
+htable_compare_servers(Oid one, Oid other)
+{
+	HtableCluster cluster = htable_cluster_of_server(one);
+
+	return htable_compare_cluster(&cluster, other);
+}

@@ -108,6 +108,7 @@ static struct
 	MemoryContext context;
 	List	   *tables;
 	List	   *before_transaction; /* The tables without the transaction's own changes, if it has any. */
+	bool		has_both_lists; /* `before_transaction` has been read, or need not be. */
 	uint64		invalidations;
 	uint64		listed_at;		/* Value of `invalidations` before `tables` was read. */
 }			indexed = {.invalidations = 1};
@@ -163,17 +164,27 @@ htable_indexed_tables(void)
 	MemoryContextReset(indexed.context);
 	indexed.tables = list_indexed_tables(NULL);
 	indexed.before_transaction = NIL;
-	/* A hook would miss a DROP that precedes the loading of the library. */
-	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	/* A transaction without an ID has dropped nothing, and its first DROP invalidates both lists. */
+	indexed.has_both_lists = !TransactionIdIsValid(GetTopTransactionIdIfAny());
+	indexed.listed_at = before;
+	return indexed.tables;
+}
+
+/* Reads the catalog as the transaction found it, since a hook would miss a DROP that precedes the library's loading. */
+static const List *
+tables_before_transaction(void)
+{
+	(void) htable_indexed_tables();
+	if (!indexed.has_both_lists)
 	{
 		Snapshot	copy = RegisterSnapshot(GetCatalogSnapshot(ForeignTableRelationId));
 
 		copy->curcid = FirstCommandId;
 		indexed.before_transaction = list_indexed_tables(copy);
 		UnregisterSnapshot(copy);
+		indexed.has_both_lists = true;
 	}
-	indexed.listed_at = before;
-	return indexed.tables;
+	return indexed.before_transaction;
 }
 
 bool
@@ -181,17 +192,13 @@ htable_rollback_would_restore_indexes(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
-	(void) htable_indexed_tables();
-	foreach(lc, indexed.before_transaction)
+	foreach(lc, tables_before_transaction())
 	{
 		const HtableIndexedTable *table = lfirst(lc);
-		HtableCluster cluster;
 
-		if (strcmp(table->table_name, table_name) != 0 ||
-			SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(table->relid)))
-			continue;
-		cluster = htable_cluster_of_server(serverid);
-		if (htable_compare_cluster(&cluster, table->serverid) != HTABLE_OTHER_CLUSTER)
+		if (strcmp(table->table_name, table_name) == 0 &&
+			!SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(table->relid)) &&
+			htable_compare_servers(serverid, table->serverid) != HTABLE_OTHER_CLUSTER)
 			return true;
 	}
 	return false;

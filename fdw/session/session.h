@@ -607,9 +607,10 @@ typedef enum HtableClusterMatch
 	HTABLE_SAME_ADDRESS
 } HtableClusterMatch;
 
-/* Neither connects to the server, which may have been dropped. */
+/* None of these connects to a server, which may have been dropped. */
 extern HtableCluster htable_cluster_of_server(Oid serverid);
 extern HtableClusterMatch htable_compare_cluster(const HtableCluster *cluster, Oid serverid);
+extern HtableClusterMatch htable_compare_servers(Oid one, Oid other);
 
 /* Records the cluster's ID unless that is empty, and takes over what other sessions know.  Raises no error. */
 extern void htable_cluster_update(HtableCluster *cluster, const char *id);
