@@ -69,6 +69,9 @@ subtest 'SQL tests' => sub {
 	like(sql("a\nx\nc\n", $listed), $fails, '... nor beside an unlisted one');
 	like(sql("a\nx\nc\nb\n", $listed =~ s/one/two/r), $fails, '... nor in another test');
 	like(sql("new\na\n\nc\n", drafts(sql("new\na\n\nc\n", ''))), $passes, 'the proposed entries fit');
+	my $adds = entry('adds: New:') =~ s{one}{sql/}r;
+	like(sql("a\n  New: 1\nb\nc\nNew: 2\nb\n", $adds), $passes, 'a line that all tests may add passes anywhere');
+	like(sql("a\nNew: 1\nc\nb\n", $adds), $fails, '... but not in place of another');
 	like(verdict('', 'sql', 'one', "$work/expected", "$work/none"), qr/\Afails/, 'a missing result fails');
 };
 
