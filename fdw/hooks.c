@@ -115,6 +115,7 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 {
 	htable_move_reject_stale_plan(queryDesc->plannedstmt);
 	htable_save_wal_position_before_query();
+	htable_budget_begin_statement(queryDesc->plannedstmt, queryDesc->sourceText);
 	next.executor_start(queryDesc, flags);
 	if (queryDesc->planstate != NULL)
 		htable_register_plan_root(queryDesc->planstate);
@@ -154,10 +155,14 @@ run_without_workers(COMPAT_EXECUTOR_RUN_PARAMS)
 static void
 run_executor(COMPAT_EXECUTOR_RUN_PARAMS)
 {
+	if (unlikely(htable_examined_rows_limit >= 0))
+		htable_budget_resume_query(queryDesc->estate);
 	if (queryDesc->plannedstmt->parallelModeNeeded && must_run_without_parallel_workers(queryDesc->estate))
 		run_without_workers(COMPAT_EXECUTOR_RUN_ARGS);
 	else
 		next.executor_run(COMPAT_EXECUTOR_RUN_ARGS);
+	if (unlikely(htable_examined_rows_limit >= 0) && count > 0)
+		htable_budget_suspend_query(queryDesc->estate);
 	/*
 	 * End the query's temporary row locks (reservations), so that a cursor keeps only its returned rows locked.  A
 	 * data-modifying WITH finishes later.
@@ -201,6 +206,7 @@ on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtili
 	HtableIndexCommand *command = htable_index_command_open(plan->utilityStmt, context == PROCESS_UTILITY_TOPLEVEL);
 	bool		sets_schema = IsA(plan->utilityStmt, AlterObjectSchemaStmt);
 
+	htable_budget_begin_statement(plan, sql);
 	if (IsA(plan->utilityStmt, DropdbStmt))
 		htable_redo_before_drop_database(((DropdbStmt *) plan->utilityStmt)->dbname);
 	if (command != NULL)

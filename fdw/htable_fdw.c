@@ -30,6 +30,7 @@ _PG_init(void)
 	HOLD_INTERRUPTS();
 	htable_settings_init();
 	htable_read_only_init();
+	htable_budget_init();
 	htable_release_init();
 	htable_asof_init();
 	htable_pending_init();

@@ -63,6 +63,7 @@ typedef enum rc_status
 	RC_UNSUPPORTED,				/* a file or family uses a feature that only HBase can read */
 	RC_TOO_OLD,					/* The server lacks a capability; the message names the release. */
 	RC_CONDITION_IGNORED,		/* the response to a conditional write lacks the condition's result */
+	RC_OVER_BUDGET,				/* rc_read.charge has stopped the read */
 
 	RC_TABLE_MISSING,
 	RC_NAMESPACE_MISSING,
@@ -235,6 +236,7 @@ typedef struct rc_call_report
 	size_t		sent;			/* size of the request in bytes */
 	size_t		received;
 	uint64_t	rows;			/* rows returned or written */
+	uint64_t	examined;		/* rows examined, as in rc_scanner_stats */
 	const rc_error *error;		/* NULL if the call succeeded */
 	bool		again;			/* the failure is of a kind that is retried while time remains */
 } rc_call_report;
@@ -312,6 +314,12 @@ typedef struct rc_host
 	 */
 	void		(*call_over) (void *ctx, const rc_call_report *report);
 	void		(*link_changed) (void *ctx, const rc_server_name *server, bool up, int64_t waited);
+
+	/*
+	 * Optional: returns a line that names the host's session in HBase's logs.  It is sent as a connection attribute,
+	 * and as the operation ID of each scan.
+	 */
+	const char *(*session_label) (void *ctx);
 } rc_host;
 
 /* Prepares memory for rc_host.cache_lock: at least RC_SHARED_CACHE_MIN_SIZE bytes, aligned as by rc_host.alloc. */

@@ -66,6 +66,9 @@ typedef struct rc_range
 /* Fewer single keys than this are always read by Gets. */
 #define RC_MIN_KEYS_TO_SCAN	50
 
+/* See rc_read.has_samples. */
+#define RC_SAMPLE_RATIO	64
+
 /* What the caller knows about the rows of a list of keys. */
 typedef enum rc_expected_rows
 {
@@ -182,6 +185,15 @@ typedef struct rc_read
 	int			patience;
 
 	/*
+	 * Optional budget.  `charge` is told of the rows that servers examine, and returns how many more they may examine.
+	 * If that is negative, the read fails with RC_OVER_BUDGET.  It must neither wait nor raise.  See read/budget.h for
+	 * the effect of the two flags.
+	 */
+	int64_t		(*charge) (uint64_t rows);
+	bool		may_reopen;		/* the rows of a region need not come from one read point */
+	bool		has_samples;	/* the filter also passes one row in RC_SAMPLE_RATIO, which `accept` must test */
+
+	/*
 	 * With rc_probes, a range whose region does not respond within `patience` ms is ended and counted as skipped,
 	 * instead of failing the read.
 	 */
@@ -210,6 +222,7 @@ typedef struct rc_scanner_stats
 	uint64_t	regions;		/* region scanners opened, or regions asked by Get */
 	uint64_t	rpcs;			/* RPCs sent, excluding region lookups */
 	uint64_t	rows;			/* rows received */
+	uint64_t	examined;		/* rows that servers' scanners have passed, and keys asked for by Gets */
 	uint64_t	cells;			/* cells received */
 	uint64_t	bytes;			/* bytes of responses */
 	uint64_t	retries;		/* calls that had to be made again */

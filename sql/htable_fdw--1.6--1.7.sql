@@ -15,6 +15,21 @@ SELECT id, "time", role, tables, local_rolled_back, obstacle,
        (htable_commit_attempts(id)).attempts, (htable_commit_attempts(id)).last_error
 FROM htable_incomplete_commits();
 
+-- The function htable_stat_servers() keeps its columns, since users' views may depend on it.
+CREATE FUNCTION htable_stat_servers_1_7(
+  OUT server_name text, OUT host text, OUT port integer, OUT connections bigint, OUT connects bigint,
+  OUT calls bigint, OUT retries bigint, OUT errors bigint, OUT rows_read bigint, OUT rows_written bigint,
+  OUT bytes_sent bigint, OUT bytes_received bigint, OUT connect_ms bigint, OUT scan_ms bigint,
+  OUT get_ms bigint, OUT write_ms bigint, OUT other_ms bigint, OUT last_error text, OUT last_error_at timestamptz,
+  OUT rows_examined bigint)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'htable_stat_servers'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION htable_stat_servers_1_7() IS
+  'adds rows_examined to htable_stat_servers(); called by the view htable_stat_servers';
+
+CREATE OR REPLACE VIEW htable_stat_servers AS SELECT * FROM htable_stat_servers_1_7();
+
 -- ANALYZE would leave dead rows in pg_statistic, whose removal cancels queries on standbys.
 ALTER TABLE htable_redo
   ALTER id SET STATISTICS 0, ALTER committed_at SET STATISTICS 0, ALTER system_id SET STATISTICS 0,

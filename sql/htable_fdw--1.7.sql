@@ -135,7 +135,19 @@ LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION htable_stat_servers() IS
   'shows statistics about this database''s RPCs to each region server';
 
-CREATE VIEW htable_stat_servers AS SELECT * FROM htable_stat_servers();
+CREATE FUNCTION htable_stat_servers_1_7(
+  OUT server_name text, OUT host text, OUT port integer, OUT connections bigint, OUT connects bigint,
+  OUT calls bigint, OUT retries bigint, OUT errors bigint, OUT rows_read bigint, OUT rows_written bigint,
+  OUT bytes_sent bigint, OUT bytes_received bigint, OUT connect_ms bigint, OUT scan_ms bigint,
+  OUT get_ms bigint, OUT write_ms bigint, OUT other_ms bigint, OUT last_error text, OUT last_error_at timestamptz,
+  OUT rows_examined bigint)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME', 'htable_stat_servers'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION htable_stat_servers_1_7() IS
+  'adds rows_examined to htable_stat_servers(); called by the view htable_stat_servers';
+
+CREATE VIEW htable_stat_servers AS SELECT * FROM htable_stat_servers_1_7();
 GRANT SELECT ON htable_stat_servers TO PUBLIC;
 COMMENT ON VIEW htable_stat_servers IS
   'shows statistics about this database''s RPCs to each region server';

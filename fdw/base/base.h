@@ -258,6 +258,35 @@ extern Datum htable_instant_show(Oid type, int64 ms);
 /* Appends a text to the command in the process title, replacing the previous text.  NULL removes it. */
 extern void htable_show_in_process_title(const char *text);
 
+/*
+ * Shows a step of a move in the process title, with the rows that htable_progress_add counts from now on.  It ends at
+ * the next step, or with the current memory context.  Outside a step, htable_progress_add does nothing.
+ */
+extern void htable_progress_begin(const char *step);
+extern void htable_progress_add(uint64 rows);
+
+/* ---- statement_budget.c: the setting htable_fdw.examined_rows_limit ---- */
+
+#define HTABLE_BUDGET_SETTING_NAME	"htable_fdw.examined_rows_limit"
+
+typedef int64_t (*HtableCharge) (uint64_t rows);
+
+extern int	htable_examined_rows_limit; /* -1 means no limit. */
+extern void htable_budget_init(void);
+
+/* Returns the value of rc_read.charge for a read that counts toward the limit, or NULL if there is no limit. */
+extern HtableCharge htable_budget(void);
+
+/* Gives each statement of a query string a budget of its own.  Must be called before any statement runs. */
+extern void htable_budget_begin_statement(const PlannedStmt *plan, const char *sql);
+
+/* Carry the count of a cursor from one fetch to the next.  They are called before and after the executor runs. */
+extern void htable_budget_resume_query(const EState *estate);
+extern void htable_budget_suspend_query(const EState *estate);
+
+/* Raises the error for RC_OVER_BUDGET. */
+extern void htable_budget_raise(const char *table_name);
+
 /* ---- role_setting.c: settings that do not apply to another role's code ---- */
 
 /* The value of a setting, and who has set it. */
@@ -335,6 +364,9 @@ extern int	htable_keep_rows_limit;
 /* Settings for monitoring RPCs, which only a superuser can change. */
 extern bool htable_track_calls;
 extern int	htable_log_min_duration;	/* RPCs that take at least this many ms are logged; -1 logs none. */
+
+/* Did the session start with a value for this setting, which is not defined yet? */
+extern bool htable_placeholder_has_initial_value(const char *name);
 
 /* Settings that can change a result or cause an error.  Their values do not apply to another role's functions. */
 extern HtableRoleSetting htable_switch_computed_key;

@@ -9,7 +9,6 @@
  */
 #include "base.h"
 
-#include "miscadmin.h"
 #include "utils/guc.h"
 
 #define READ_ONLY_SETTING_NAME	"htable_fdw.read_only"
@@ -30,28 +29,10 @@ record_value_source(bool *value, void **extra, GucSource source)
 	return true;
 }
 
-/*
- * Did the session start with a value for the setting's placeholder?  An empty value looks like none, but differs in
- * that a new default does not replace it.
- */
-static bool
-placeholder_has_initial_value(void)
-{
-	const char *initial = GetConfigOptionResetString(READ_ONLY_SETTING_NAME);
-
-	if (initial == NULL || initial[0] != '\0')
-		return initial != NULL;
-	/* GUC_ACTION_SAVE is the only action that is allowed in parallel mode. */
-	(void) set_config_option(READ_ONLY_SETTING_NAME, "off", PGC_SUSET, PGC_S_DEFAULT, GUC_ACTION_SAVE,
-							 true, ERROR, false);
-	return GetConfigOptionResetString(READ_ONLY_SETTING_NAME)[0] == '\0';
-}
-
 void
 htable_read_only_init(void)
 {
-	bool		has_initial_value = IsUnderPostmaster && GetConfigOption(READ_ONLY_SETTING_NAME, true, false) != NULL &&
-		placeholder_has_initial_value();
+	bool		has_initial_value = htable_placeholder_has_initial_value(READ_ONLY_SETTING_NAME);
 
 	DefineCustomBoolVariable(READ_ONLY_SETTING_NAME, "Refuses every change to HBase and its storage.", NULL, &read_only,
 							 false, PGC_SUSET, 0, record_value_source, NULL, NULL);

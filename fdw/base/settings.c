@@ -5,6 +5,7 @@
  */
 #include "base.h"
 
+#include "miscadmin.h"
 #include "utils/guc.h"
 
 /*
@@ -78,6 +79,23 @@ define_role_scoped_enable_guc(const char *name, const char *description, HtableR
 {
 	DefineCustomBoolVariable(name, description, NULL, variable, true, PGC_USERSET, 0, check, assign, NULL);
 	htable_role_setting_finish_define(setting, name);
+}
+
+bool
+htable_placeholder_has_initial_value(const char *name)
+{
+	const char *initial = IsUnderPostmaster && GetConfigOption(name, true, false) != NULL ?
+		GetConfigOptionResetString(name) : NULL;
+
+	if (initial == NULL || initial[0] != '\0')
+		return initial != NULL;
+
+	/*
+	 * An empty value looks like none, but differs in that a new default does not replace it.  GUC_ACTION_SAVE is the
+	 * only action that is allowed in parallel mode.
+	 */
+	(void) set_config_option(name, "off", PGC_SUSET, PGC_S_DEFAULT, GUC_ACTION_SAVE, true, ERROR, false);
+	return GetConfigOptionResetString(name)[0] == '\0';
 }
 
 void

@@ -300,7 +300,7 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 	/* An inheritance parent has no fdw_private, since its rows are those of all its children. */
 	if (!htable_enable_aggregate || info == NULL || !is_ungrouped_aggregate(root, input) ||
 		info->mapping->options->shape != HTABLE_SHAPE_ROW || info->mapping->row_ttl > 0 ||
-		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR)
+		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR || htable_examined_rows_limit >= 0)
 		return;
 	/* The endpoint would apply a key range or key_prefix in the order of hbase:meta, which is not that of bytes. */
 	if (htable_mapping_is_meta(info->mapping))

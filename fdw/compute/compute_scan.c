@@ -352,6 +352,9 @@ begin_aggregate_pushdown(AggregateScanState *compute)
 	bool		has_endpoint;
 
 	compute->results = NIL;
+	/* The endpoint neither reports nor limits the rows that it examines.  A cached plan may be older than the limit. */
+	if (htable_examined_rows_limit >= 0)
+		return false;
 	if (!prepare_decodability_check(compute) || htable_cluster_may_hide_cells(connection, ACL_PROBE_TIMEOUT_MS) ||
 		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint) &&
 		 !has_endpoint) ||
@@ -490,5 +493,7 @@ htable_aggregate_scan_explain(const ForeignScanState *node, ExplainState *es)
 		return;
 	ExplainPropertyText("Computed by", compute->used_fallback ? "PostgreSQL" : "HBase", es);
 	ExplainPropertyUInteger("HBase Calls", NULL, compute->stats.rpcs, es);
+	if (compute->stats.rpcs > 0)
+		ExplainPropertyText("HBase Rows Examined", "not reported by the coprocessor endpoint", es);
 	ExplainPropertyUInteger("HBase Bytes", NULL, compute->stats.bytes, es);
 }

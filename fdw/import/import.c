@@ -410,5 +410,7 @@ htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 		import_schema(import);
 	htable_session_release_owned(import->connection);
 	htable_import_report_unmatched(stmt, import->offered);
+	if (import->names != NIL)
+		ereport(NOTICE, (errmsg("run ANALYZE on the imported tables, since autovacuum skips foreign tables")));
 	return import->commands;
 }

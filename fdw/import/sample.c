@@ -460,7 +460,10 @@ htable_sample_make(HtableConnection *connection, const char *table_name, const H
 		.wants_versions = options->shape != HTABLE_SHAPE_ROW,.first_key = htable_text_bytes(""),
 		.mapping = {.table_name = pstrdup(table_name),.options = &table,.key_prefix = htable_text_bytes("")},
 		.found = found_create(CurrentMemoryContext, 64, NULL),
-		.read = {htable_text_bytes(table_name),.time_to = PG_INT64_MAX,.max_versions = 1,.store_limit = FAMILY_CELLS}
+		.read = {
+			htable_text_bytes(table_name),.time_to = PG_INT64_MAX,.max_versions = 1,.store_limit = FAMILY_CELLS,
+			.charge = htable_budget()
+		}
 	};
 	rc_status	status;
 

@@ -69,7 +69,8 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	HtableUnplanned *table;
 
 	/* A mirror shows only committed rows, so ignore a pending bulk load; its rows arrive after COMMIT. */
-	table = reader->table = htable_unplanned_open(reader->decoder, GetUserId(), NULL, HTABLE_SKIP_BULK_LOAD_CHECK);
+	table = reader->table = htable_unplanned_open(reader->decoder, GetUserId(), NULL,
+												  HTABLE_SKIP_BULK_LOAD_CHECK | HTABLE_SKIP_BUDGET);
 	table->read.ranges = htable_fetch_ranges(ranges);
 	table->read.nranges = ranges->nranges;
 	table->read.limit = limit;

@@ -41,7 +41,7 @@ spool_foreign_rows(const HtableTableMove *move, SpooledRows *rows)
 	Portal		cursor;
 	uint64		n;
 
-	htable_move_set_full_scan_options(move->relid, true);
+	htable_progress_begin("reading from HBase");
 	rows->attnums = htable_move_stored_columns(move->relid);
 	rows->store = tuplestore_begin_heap(false, false, work_mem);
 	cursor = SPI_cursor_parse_open(NULL, psprintf("SELECT %s FROM ONLY %s",
@@ -56,6 +56,7 @@ spool_foreign_rows(const HtableTableMove *move, SpooledRows *rows)
 		for (uint64 i = 0; i < n; i++)
 			tuplestore_puttuple(rows->store, SPI_tuptable->vals[i]);
 		SPI_freetuptable(SPI_tuptable);
+		htable_progress_add(n);
 	} while (n == ROWS_PER_CURSOR_FETCH);
 	SPI_cursor_close(cursor);
 }
@@ -92,6 +93,7 @@ insert_spooled_rows_locally(const HtableTableMove *move, const SpooledRows *rows
 	if (bound != NULL)
 		constraints = lappend(constraints, bound);
 	htable_constraints_prepare(constraints, estate);
+	htable_progress_begin("storing locally");
 	while (tuplestore_gettupleslot(rows->store, true, false, stored))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
@@ -110,6 +112,7 @@ insert_spooled_rows_locally(const HtableTableMove *move, const SpooledRows *rows
 			raise_constraint_violation(rel, violated);
 		table_tuple_insert(rel, slot, command, options, bulk);
 		MemoryContextSwitchTo(caller);
+		htable_progress_add(1);
 	}
 	FreeBulkInsertState(bulk);
 	table_finish_bulk_insert(rel, options);
@@ -174,7 +177,10 @@ htable_move_back(PG_FUNCTION_ARGS)
 		definition = htable_move_omit_unusable_settings(move, definition);
 
 	level = htable_move_use_search_path(move);
+	htable_move_set_full_scan_options(move->relid, true);
 	spool_foreign_rows(move, &rows);
+	if (definition == NULL)
+		htable_warn_of_undeclared_cells(move->relid);
 	AtEOXact_GUC(false, level);
 	htable_move_make_local(move->relid);
 	if (definition != NULL)
@@ -183,6 +189,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 	insert_spooled_rows_locally(move, &rows);
 	AtEOXact_GUC(false, level);
 	tuplestore_end(rows.store);
+	htable_progress_begin("building indexes and statistics");
 	if (definition != NULL)
 		htable_move_restore_key_constraint(move, definition, key);
 	else

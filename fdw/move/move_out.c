@@ -341,6 +341,9 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	const char *expected;
 	bool		replaces;
 
+	/* The move reads only the rows that it has written, and would fail only after it had written them all. */
+	(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "-1", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+							 true, 0, false);
 	htable_ddl_check_not_system(table_name);
 	htable_pending_refuse(get_foreign_server_oid(declaration.server_name, false), table_name, "move a table to");
 	replaces = htable_move_claim_table_name(connection, table_name);
@@ -354,13 +357,16 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	load_table.objectId = htable_move_create_staging_table(move->relid, &declaration);
 	htable_move_create_hbase_table(connection, move, table_name, replaces,
 								   choose_region_split_keys(move, load_table.objectId));
+	htable_progress_begin("writing to HBase");
 	copy_rows_to_hbase(move, connection, load_table.objectId);
 	performDeletion(&load_table, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 
+	htable_progress_begin("verifying");
 	expected = count_and_checksum_rows(move);
 	drop_local_indexes(move);
 	htable_move_make_foreign(move->relid, &declaration);
 	verify_moved_rows(move, expected);
+	htable_progress_begin("building indexes and statistics");
 	htable_move_build_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
 }

@@ -72,6 +72,16 @@ htable_clause_key_compare(HtableClauseContext *cx, const HtableComparison *c)
 								HTABLE_TARGET_KEY, cond);
 }
 
+static bool
+begins_with_wildcard(const Node *pattern)
+{
+	const Const *constant = (const Const *) pattern;
+	const bytea *literal = IsA(pattern, Const) && !constant->constisnull ? DatumGetByteaPP(constant->constvalue) : NULL;
+
+	return literal != NULL && VARSIZE_ANY_EXHDR(literal) > 0 &&
+		(VARDATA_ANY(literal)[0] == '%' || VARDATA_ANY(literal)[0] == '_');
+}
+
 /*
  * Part LIKE pattern, or with a prefix; the state is what the pattern makes of
  * it.  The beginning of a longer terminator may look like the prefix's end.
@@ -84,6 +94,8 @@ htable_clause_key_prefix(HtableClauseContext *cx, const HtableColumn *column,
 
 	if (part->end == HTABLE_PART_PREFIXED)
 		return htable_clause_local("the key part begins with its length");
+	if (is_like && state != HTABLE_CLAUSE_EXACT && begins_with_wildcard(right))
+		return htable_clause_local("the pattern begins with a wildcard");
 	if (part->end == HTABLE_PART_TERMINATED && !part->keeps_order && part->terminator.len > 1)
 		state = HTABLE_CLAUSE_SUPERSET;
 	return htable_clause_pushed(state, HTABLE_TARGET_KEY,

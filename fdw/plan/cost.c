@@ -57,6 +57,9 @@
 /* A scan that the option full_scan would end with an error: any other plan is better. */
 #define REFUSED_COST		1.0e10
 
+/* Without statistics, the least share of the rows read that is assumed to pass the other conditions. */
+#define UNKNOWN_FILTER_SHARE	0.05
+
 /* A worker's connection and its look-ups, beside the start of its process. */
 #define CONNECTION_COST		(parallel_setup_cost / 2)
 
@@ -250,6 +253,10 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	estimate_table_rows(root, rel);
 	htable_selectivity_prepare(root, rel);
 	rel->rows = rows_of(root, rel, rel->baserestrictinfo, &(Narrowed) {.keys = keys,.part = 1});
+	/* The product of default selectivities soon gives one row, for which joins compare every pair. */
+	if (!info->analyzed && keys == 0 && !htable_reads_one_relation(root))
+		rel->rows = Max(rel->rows,
+						clamp_row_est(UNKNOWN_FILTER_SHARE * htable_cost_rows_read(root, rel, &info->restrictions)));
 	info->has_rows = true;
 	htable_rowcost_find(root, rel);
 	info->may_skip = true;
@@ -368,6 +375,24 @@ htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 				 double *rows, Cost *startup, Cost *total)
 {
 	cost_of_each(root, rel, param_info, 1, rows, startup, total);
+}
+
+void
+htable_cost_allow_first_rows(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, Cost *startup, Cost *total)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+
+	if (info->mapping->options->full_scan != HTABLE_FULL_SCAN_ERROR || *startup < REFUSED_COST ||
+		!htable_limit_is_ours(root, rel, pathkeys, NIL))
+		return;
+	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
+	{
+		if (info->restrictions.clauses[i].state != HTABLE_CLAUSE_EXACT ||
+			info->restrictions.clauses[i].target == HTABLE_TARGET_CELLS)
+			return;
+	}
+	*startup -= REFUSED_COST;
+	*total -= REFUSED_COST;
 }
 
 /* All entries are read before the first row.  The outer rows of a lookup join share only the calls. */

@@ -77,7 +77,7 @@ htable_limit_counts_rows_of(PlannerInfo *root, RelOptInfo *rel)
  * A partition or an arm of UNION ALL has to give no more rows than its parent does.
  */
 bool
-htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local)
+htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, List *local)
 {
 	HtableRelInfo *info = rel->fdw_private;
 
@@ -85,7 +85,7 @@ htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List
 	return IS_SIMPLE_REL(rel) && htable_enable_limit && local == NIL && info->mapping->options->can->limits &&
 		info->mapping->options->shape != HTABLE_SHAPE_VERSIONS &&
 		info->mapping->options->on_bad_key == HTABLE_ON_BAD_ERROR && htable_limit_counts_rows_of(root, rel) &&
-		pathkeys_contained_in(root->sort_pathkeys, path->path.pathkeys);
+		pathkeys_contained_in(root->sort_pathkeys, pathkeys);
 }
 
 static bool
@@ -103,7 +103,7 @@ reads_page(PlannerInfo *root, const LimitPath *limit)
 	if (IsA(path, ProjectionPath))
 		path = ((ProjectionPath *) path)->subpath;
 	if (!IsA(path, ForeignPath) || !htable_is_ours(path->parent->fdwroutine) ||
-		!htable_limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
+		!htable_limit_is_ours(root, path->parent, path->pathkeys, NIL))
 		return false;
 	return htable_is_page_of_keys(root, path->parent);
 }

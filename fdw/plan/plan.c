@@ -163,6 +163,8 @@ make_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed
 	Cost		total;
 
 	htable_cost_scan(root, rel, param_info, &rows, &startup, &total);
+	if (param_info == NULL)
+		htable_cost_allow_first_rows(root, rel, pathkeys, &startup, &total);
 	if (pathkeys != NIL && param_info == NULL)
 		price_order(rel, rows, &startup, &total);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys,
@@ -183,6 +185,9 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 	Cost		startup;
 	Cost		total;
 
+	/* Workers read far ahead of a query that stops early, which would use up its budget. */
+	if (htable_examined_rows_limit >= 0 && !htable_takes_whole(root))
+		return;
 	if (rel->consider_parallel && rel->lateral_relids == NULL)
 		workers = htable_cost_workers(root, rel);
 	if (workers == 0)
@@ -665,7 +670,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	divide_clauses(&cx, clauses, lookup, &division);
 	stops_early = !division.points && htable_scan_stops_early(root, &path->path, index, lookup);
 	/* which of the processes delivers the rows of a LIMIT nobody knows */
-	if (!path->path.parallel_aware && htable_limit_is_ours(root, rel, path, division.local))
+	if (!path->path.parallel_aware && htable_limit_is_ours(root, rel, path->path.pathkeys, division.local))
 		limit = htable_push_limit(&cx);
 
 	/*

@@ -259,6 +259,10 @@ extern void htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid reli
 extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 							 double *rows, Cost *startup, Cost *total);
 
+/* Takes the penalty of full_scan 'error' out of these costs if a LIMIT makes the executor allow the scan. */
+extern void htable_cost_allow_first_rows(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, Cost *startup,
+										 Cost *total);
+
 /* Like htable_cost_scan, for a scan that reads `entries` entries of a secondary index. */
 struct HtableIndexUse;
 extern void htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
@@ -557,7 +561,7 @@ extern bool htable_is_page_of_keys(PlannerInfo *root, RelOptInfo *rel);
 extern bool htable_limit_counts_rows_of(PlannerInfo *root, RelOptInfo *rel);
 
 /* May the query's LIMIT go to the region servers?  `local` has the path's clauses that are checked locally. */
-extern bool htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local);
+extern bool htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, List *local);
 
 /* Appends LIMIT and OFFSET to cx->exprs, and returns their positions, with -1 for an absent one. */
 extern List *htable_push_limit(HtableClauseContext *cx);

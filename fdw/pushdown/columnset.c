@@ -205,6 +205,19 @@ filter_versions(const HtableMapping *mapping, const rc_host *host)
 	return rc_filter_list(host, false, arms, 2);
 }
 
+/* Has the read a budget, within which only sample rows can keep a filter?  See regionclient/read/budget.h. */
+static bool
+needs_sample_rows(const rc_read *read)
+{
+	bool		can_reopen = read->may_reopen && !read->reversed && read->ncolumns > 0;
+
+	if (read->charge == NULL)
+		return false;
+	for (size_t i = 1; i < read->ncolumns && can_reopen; i++)
+		can_reopen = rc_bytes_equal(read->columns[i].family, read->columns[0].family);
+	return !can_reopen;
+}
+
 /*
  * What rows must pass, then what is left of them: the server does not show a
  * filter the cells that one before it has dropped.  From the first filter made
@@ -221,6 +234,10 @@ read_filtered(rc_read *read, const HtableMapping *mapping, HtableMarkerRule rule
 
 	if (test != NULL)
 		all[n++] = htable_filterplan_build(htable_filterplan_merge(unconstify(HtableTest *, test)), hooks);
+	read->has_samples = test != NULL && needs_sample_rows(read);
+	if (read->has_samples)
+		all[0] = rc_filter_list(hooks, false,
+								(rc_filter *[]) {rc_filter_random_rows(hooks, 1.0f / RC_SAMPLE_RATIO), all[0]}, 2);
 	if (read->max_versions == RC_ALL_VERSIONS && mapping->row_ttl > 0)
 		all[n++] = filter_versions(mapping, hooks);
 	if (rule == HTABLE_MARKER_FIRST_CELL || rule == HTABLE_MARKER_FIRST_KEY)

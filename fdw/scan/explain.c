@@ -2,7 +2,7 @@
  * explain.c
  *		What EXPLAIN shows of a scan.
  *
- * EXPLAIN: the conditions that HBase itself keeps, as index scans show theirs.
+ * EXPLAIN: whether the whole table is read, and the conditions that HBase itself keeps, as index scans show theirs.
  * VERBOSE: table, columns or marker rule, direction, limit, and of each clause
  * what becomes of it and why.  ANALYZE: ranges, regions, RPCs, rows, bytes,
  * retries.
@@ -153,14 +153,18 @@ explain_clauses(ForeignScanState *node, List *ancestors, ExplainState *es)
 	List	   *clauses = list_concat_copy(plan->fdw_recheck_quals, plan->scan.plan.qual);
 	List	   *reasons = list_concat_copy(htable_plan_item(&scan->desc, HTABLE_PRIVATE_PUSHED_REASONS),
 										   htable_plan_item(&scan->desc, HTABLE_PRIVATE_LOCAL_REASONS));
+	bool		is_full = htable_scan_is_full(&scan->desc);
 	List	   *lines = NIL;
 	ListCell   *clause;
 	ListCell   *reason;
 
 	forboth(clause, clauses, reason, reasons)
 	{
-		char	   *line = psprintf("%s: %s", htable_explain_expression(node, es, ancestors, lfirst(clause)),
-									strVal(lfirst(reason)));
+		const char *why = strVal(lfirst(reason));
+		bool		is_no_range = is_full && strncmp(why, HTABLE_REASON_KEY_RANGE, strlen(HTABLE_REASON_KEY_RANGE)) == 0;
+		char	   *line = psprintf("%s: %s%s", htable_explain_expression(node, es, ancestors, lfirst(clause)),
+									is_no_range ? "all keys" : "",
+									is_no_range ? why + strlen(HTABLE_REASON_KEY_RANGE) : why);
 
 		if (es->format == EXPLAIN_FORMAT_TEXT)
 			ExplainPropertyText("Clause", line, es);
@@ -258,6 +262,17 @@ explain_parts(const HtableScanDesc *desc, ExplainState *es)
 		ExplainPropertyText("HBase Distinct", out.data, es);
 }
 
+/* A scan that seeks from group to group, or that stops at a limit, need not read all of the table. */
+static void
+explain_full_scan(const HtableScanDesc *desc, ExplainState *es)
+{
+	if (!htable_scan_is_full(desc))
+		return;
+	ExplainPropertyText("HBase Scan", htable_plan_distinct_parts(desc) > 0 ? "full table, skipping within groups" :
+						htable_plan_item(desc, HTABLE_PRIVATE_LIMIT) != NIL ? "full table, until the limit is reached" :
+						"full table", es);
+}
+
 static void
 explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 {
@@ -281,11 +296,8 @@ explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 }
 
 static void
-explain_analyze(ForeignScanState *node, ExplainState *es)
+explain_analyze(const HtableScan *scan, HtableCounters counters, ExplainState *es)
 {
-	const HtableScan *scan = node->fdw_state;
-	HtableCounters counters = htable_counters_get(node);
-
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_REUSE, &counters, es);
 	if (skipped_parts(&scan->desc) != NIL)
 		ExplainPropertyUInteger("HBase Skip Probes", NULL, counters.probes, es);
@@ -305,13 +317,15 @@ htableExplainForeignScan(ForeignScanState *node, ExplainState *es)
 {
 	List	   *ancestors = htable_explain_ancestors(node);
 	const HtableScan *scan = node->fdw_state;
+	HtableCounters counters = es->analyze ? htable_counters_get(node) : scan->desc.counters;
 
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_ORIGIN, NULL, es);
+	explain_full_scan(&scan->desc, es);
 	explain_pushed(node, ancestors, es);
 	explain_parts(&scan->desc, es);
-	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_QUALS, NULL, es);
+	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_QUALS, &counters, es);
 	if (es->verbose)
 		explain_verbose(node, ancestors, es);
 	if (es->analyze && (es->verbose || scan->desc.mapping->options->can->shows_counters))
-		explain_analyze(node, es);
+		explain_analyze(scan, counters, es);
 }

@@ -53,6 +53,7 @@ typedef enum ServerCounter
 	GET_MS,
 	WRITE_MS,
 	OTHER_MS,
+	ROWS_EXAMINED,				/* Its column comes after those of the last error. */
 	COUNTERS
 } ServerCounter;
 
@@ -149,7 +150,7 @@ htable_activity_attach(void)
 	if (activity != NULL || !htable_track_calls)
 		return;
 	if (IsUnderPostmaster)
-		found = compat_shared_segment("htable_fdw activity 2", ACTIVITY_SIZE(MAX_SERVERS_IN_SHARED_STATS),
+		found = compat_shared_segment("htable_fdw activity 3", ACTIVITY_SIZE(MAX_SERVERS_IN_SHARED_STATS),
 									  init_shared_stats_table);
 	is_shared = found != NULL;
 	if (!is_shared)
@@ -343,6 +344,7 @@ htable_activity_count_rpc(Oid serverid, const rc_call_report *report)
 	{
 		add_to_counter(entry, CALLS, 1);
 		add_to_counter(entry, report->kind == RC_WAIT_WRITE ? ROWS_WRITTEN : ROWS_READ, report->rows);
+		add_to_counter(entry, ROWS_EXAMINED, report->examined);
 		add_to_counter(entry, BYTES_SENT, report->sent);
 		add_to_counter(entry, BYTES_RECEIVED, report->received);
 		add_to_counter(entry, counter_for_wait_kind(report->kind), report->waited);
@@ -397,7 +399,8 @@ put_stats_row(ReturnSetInfo *rsinfo, const ServerStats *stats, const char *serve
 	values[n++] = CStringGetTextDatum(htable_host_text(stats->server.host));
 	values[n++] = Int32GetDatum(stats->server.port);
 	for (int i = 0; i < COUNTERS; i++)
-		values[n++] = Int64GetDatum((int64) pg_atomic_read_u64((pg_atomic_uint64 *) &stats->counters[i]));
+		values[i < ROWS_EXAMINED ? n++ : n + 2] =
+			Int64GetDatum((int64) pg_atomic_read_u64((pg_atomic_uint64 *) &stats->counters[i]));
 	nulls[n] = nulls[n + 1] = stats->error_at == 0 || !role_may_see_last_errors();
 	if (!nulls[n])
 	{
@@ -409,7 +412,7 @@ put_stats_row(ReturnSetInfo *rsinfo, const ServerStats *stats, const char *serve
 
 /*
  * SQL function: returns the statistics of this database's region servers, for the foreign servers that the caller may
- * use.
+ * use.  The result has as many of the columns as the SQL function declares.
  */
 Datum
 htable_stat_servers(PG_FUNCTION_ARGS)

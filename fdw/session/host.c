@@ -15,10 +15,14 @@
 #include <limits.h>
 #include <unistd.h>
 
+#include "commands/dbcommands.h"
 #include "miscadmin.h"
 #include "portability/instr_time.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
+#include "storage/proc.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
 
 struct HtableHost
 {
@@ -35,6 +39,8 @@ struct HtableHost
 	rc_cluster	cluster;
 	uint64		generation;		/* Incremented whenever `cluster` is set. */
 	HtableCluster identity;		/* Zero unless the client belongs to a foreign server with a cluster. */
+	char		label[4 * NAMEDATALEN];	/* Names this session in HBase's logs: three names, and a shorter text. */
+	int			label_prefix;	/* Length of the label without the application name. */
 };
 
 static uint32 wait_events[RC_WAIT_KINDS];
@@ -331,12 +337,36 @@ static void
 host_count_finished_rpc(void *ctx, const rc_call_report *report)
 {
 	htable_activity_count_rpc(((HtableHost *) ctx)->serverid, report);
+	if (report->kind == RC_WAIT_WRITE)
+		htable_progress_add(report->rows);
 }
 
 static void
 host_count_connection_change(void *ctx, const rc_server_name *server, bool up, int64_t waited)
 {
 	htable_activity_count_connection(((HtableHost *) ctx)->serverid, server, up, waited);
+}
+
+/* Completes the label with the current application name, which a connection pool changes for each of its clients. */
+static const char *
+host_session_label(void *ctx)
+{
+	HtableHost *host = ctx;
+
+	strlcpy(host->label + host->label_prefix, application_name != NULL ? application_name : "", NAMEDATALEN);
+	return host->label;
+}
+
+static void
+begin_session_label(HtableHost *host)
+{
+	const char *role = GetUserNameFromId(GetSessionUserId(), true);
+
+	host->label_prefix = snprintf(host->label, sizeof(host->label),
+								  "postgresql pid=%d database=%s role=%s application_name=",
+								  MyProc->lockGroupLeader != NULL ? MyProc->lockGroupLeader->pid : MyProcPid,
+								  get_database_name(MyDatabaseId), role != NULL ? role : "");
+	host->hooks.session_label = host_session_label;
 }
 
 void
@@ -390,6 +420,7 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.login_publish = host_publish_kerberos_tickets;
 	host->hooks.call_over = host_count_finished_rpc;
 	host->hooks.link_changed = host_count_connection_change;
+	begin_session_label(host);
 	return host;
 }
 

@@ -388,6 +388,8 @@ htable_host_raise(const rc_error *err, const char *server_name, const char *tabl
 						   err->status == RC_TABLE_EXISTS) && says_all(err->status);
 	bool		mute = err->status == RC_NO_MEMORY || repeats || missing_family(err) != NULL || is_about_files(err->status);
 
+	if (err->status == RC_OVER_BUDGET)
+		htable_budget_raise(table_name);
 	if (err->status == RC_TOO_OLD)
 		raise_too_old(err, server_name);
 	if (err->status == RC_TABLE_ENABLED && table_name != NULL)

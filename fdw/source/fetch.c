@@ -14,6 +14,7 @@ htable_stats_add(rc_scanner_stats *total, const rc_scanner_stats *stats)
 	total->regions += stats->regions;
 	total->rpcs += stats->rpcs;
 	total->rows += stats->rows;
+	total->examined += stats->examined;
 	total->cells += stats->cells;
 	total->bytes += stats->bytes;
 	total->retries += stats->retries;

@@ -164,7 +164,8 @@ open_key_scanner(IndexStage *stage, const HtableRequest *request, const HtableMa
 	read.nranges = ranges->nranges;
 	read.time_to = PG_INT64_MAX;
 	read.max_versions = 1;
-	read.cache_blocks = read.whole = read.small_rows = read.references = true;
+	read.cache_blocks = read.whole = read.small_rows = read.references = read.may_reopen = true;
+	read.charge = request->read.charge;
 	read.filter_ranges = request->read.filter_ranges;
 	read.scan_window = request->read.scan_window;
 	read.scan_concurrency = request->read.scan_concurrency;

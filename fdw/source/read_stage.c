@@ -77,7 +77,7 @@ static bool
 read_stage_open(HtableSource *source, HtableRequest *request)
 {
 	ReadStage  *stage = (ReadStage *) source;
-	const HtableScanDesc *desc = source->desc;
+	HtableScanDesc *desc = source->desc;
 
 	if (request->is_empty)
 		return false;

@@ -101,11 +101,15 @@ void
 htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *request)
 {
 	HtableMapping *mapping = desc->mapping;
+	bool		allow = mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW;
 	bool		refuse = mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR;
 	const char *reason;
 
-	if (mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW || (request->limit > 0 && request->test == NULL) ||
-		desc->full_scan_warned || !(request->gave_up || htable_pushdown_is_all(request->ranges, mapping)))
+	if ((allow && desc->node->ss.ps.instrument == NULL) ||
+		!(request->gave_up || htable_pushdown_is_all(request->ranges, mapping)))
+		return;
+	desc->has_read_all_keys = true;
+	if (allow || (request->limit > 0 && request->test == NULL) || desc->full_scan_warned)
 		return;
 	desc->full_scan_warned = true;
 	reason = mapping->nkeys > 0 ? why_key_qual_gives_no_range(desc) : NULL;
@@ -120,6 +124,30 @@ htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *reques
 					 mapping->keys[0].column->name, mapping->relname, reason)
 			 : errhint("Restrict key column \"%s\" of foreign table \"%s\", or change the option \"full_scan\".",
 					   mapping->keys[0].column->name, mapping->relname)));
+}
+
+/* Operands other than constants count as NULL, which matches no key.  So their values cannot narrow a full scan. */
+bool
+htable_scan_is_full(const HtableScanDesc *desc)
+{
+	List	   *exprs = ((ForeignScan *) desc->node->ss.ps.plan)->fdw_exprs;
+	HtableValues values = {.n = list_length(exprs),.types = desc->expr_types};
+	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
+
+	if (desc->has_read_all_keys || htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL ||
+		htable_plan_item(desc, HTABLE_PRIVATE_SKIP) != NULL || htable_request_computed(desc) != NIL)
+		return desc->has_read_all_keys;
+	values.values = palloc0_array(Datum, values.n);
+	values.nulls = palloc_array(bool, values.n);
+	for (int i = 0; i < values.n; i++)
+	{
+		const Const *operand = list_nth(exprs, i);
+
+		values.nulls[i] = !IsA(operand, Const) || operand->constisnull;
+		if (!values.nulls[i])
+			values.values[i] = operand->constvalue;
+	}
+	return htable_pushdown_is_all(htable_pushdown_ranges(conds, desc->mapping, &values), desc->mapping);
 }
 
 /* Raises an error or warns if the read is not allowed, or may return incomplete results. */
@@ -270,8 +298,36 @@ choose_columns_to_read(const HtableScanDesc *desc, HtableRequest *request)
 		htable_columnset_accept(&request->read, mapping, request->test);
 }
 
+/* Asks the scan's first region, since others need not be online. */
+bool
+htable_commit_may_be_atomic(HtableScanDesc *desc, const HtableRequest *request)
+{
+	rc_range	first;
+
+	if (desc->has_probed_endpoint)
+		return !desc->lacks_endpoint;
+	if (request->feed == NULL)
+		first.start = htable_request_row_keys(desc, request)->ranges[0].lower;
+	else if (request->feed->next(request->feed, &first))
+		request->feed->rewind(request->feed);
+	else
+		return true;
+	desc->lacks_endpoint = htable_endpoint_is_missing(desc->connection, desc->mapping->table_name, first.start);
+	desc->has_probed_endpoint = true;
+	return !desc->lacks_endpoint;
+}
+
+/* May several scanners read one region in turn?  Reads of key lists and by time may show a part of a COMMIT anyway. */
+static bool
+may_reopen_scanners(HtableScanDesc *desc, const HtableRequest *request)
+{
+	return request->by_time || !desc->mapping->options->can->has_servers ||
+		(request->ranges != NULL && htable_ranges_are_points(request->ranges)) ||
+		htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL || !htable_commit_may_be_atomic(desc, request);
+}
+
 void
-htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, bool checks_mob)
+htable_request_fill_read(HtableScanDesc *desc, HtableRequest *request, bool checks_mob)
 {
 	const HtableTableOptions *options = desc->mapping->options;
 	rc_read    *read = &request->read;
@@ -280,6 +336,8 @@ htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, boo
 	request->sent = !checks_mob && list_length(request->sent_conds) == list_length(request->conds) ? request->test :
 		htable_filterplan_make(request->sent_conds, desc->mapping, &request->values, &is_empty);
 	read->table = htable_text_bytes(desc->mapping->table_name);
+	read->charge = htable_budget();
+	read->may_reopen = read->charge != NULL && may_reopen_scanners(desc, request);
 	/*
 	 * With one SQL row per HBase row, a time range would omit the older cells of a matching row; so set it only in a
 	 * search for row keys.

@@ -103,6 +103,8 @@ explain_region_server_scan(HtableSource *source, HtableExplainSection part, cons
 		(security = htable_describe_connection_security(htable_session_options(connection),
 														htable_session_client(connection))) != NULL)
 		ExplainPropertyText("HBase Security", security, es);
+	if (part == HTABLE_EXPLAIN_QUALS && es->analyze)
+		ExplainPropertyUInteger("HBase Rows Examined", NULL, counters->stats.examined, es);
 	if (part != HTABLE_EXPLAIN_COUNTERS)
 		return;
 	if (counters->stats.filtered_ranges > 0)

@@ -61,7 +61,7 @@ read_first_key_in_ranges(SkipScanRangeSearch *search, const HtableRangeSet *set)
 	rc_read		all = {
 		.table = htable_text_bytes(mapping->table_name),.ranges = htable_fetch_ranges(set),.nranges = set->nranges,
 		.time_to = search->time_to,.max_versions = 1,.raw = mapping->options->raw,.limit = 1,.cache_blocks = true,
-		.salt_buckets = mapping->options->salt_buckets
+		.salt_buckets = mapping->options->salt_buckets,.charge = htable_budget(),.may_reopen = true
 	};
 	rc_read		declared;
 

@@ -98,6 +98,9 @@ typedef enum HtableFdwPrivateIndex
 /* Prefix of EXPLAIN's explanation for a qual that is evaluated only locally, and does not narrow the scan. */
 #define HTABLE_REASON_LOCAL	"local, "
 
+/* The beginning of the reason of a clause on the row key. */
+#define HTABLE_REASON_KEY_RANGE	"key range"
+
 /* EXPLAIN's reason for not pushing down a qual that is no comparison of a plain column. */
 #define HTABLE_REASON_NO_COLUMN	"no condition on the row key or a cell"
 
@@ -158,6 +161,9 @@ typedef struct HtableScanDesc
 	int64		as_of_setting;	/* Time-travel timestamp from the setting as_of; unused if a predicate gives one. */
 	HtableCounters counters;
 	bool		full_scan_warned;
+	bool		has_read_all_keys;	/* A run has had no key range.  Set only under EXPLAIN ANALYZE and full_scan. */
+	bool		has_probed_endpoint;	/* lacks_endpoint is known. */
+	bool		lacks_endpoint; /* The HBase table does not have the multi-row endpoint. */
 	bool		is_rescan;		/* The key conditions have already been evaluated for an earlier execution. */
 	struct HtableFirstKeyCache *probes;	/* A skip scan's cache of first keys in key ranges; private to skip.c. */
 	struct HtableIndex *index;	/* The secondary index to read, or NULL; set by index_stage.c. */
@@ -274,6 +280,12 @@ extern void htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
  */
 extern void htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *request);
 
+/* Returns whether the scan is known to read all row keys: by its constants, or because one of its runs has. */
+extern bool htable_scan_is_full(const HtableScanDesc *desc);
+
+/* Returns whether the table may have the multi-row endpoint.  The request must not be empty. */
+extern bool htable_commit_may_be_atomic(HtableScanDesc *desc, const HtableRequest *request);
+
 /* Returns the HBase key ranges of a resolved request: with salt prefixes, unless the scan merges the salt buckets. */
 extern HtableRangeSet *htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request);
 
@@ -281,7 +293,7 @@ extern HtableRangeSet *htable_request_row_keys(const HtableScanDesc *desc, const
  * Fills in request->read of a resolved request, except for its ranges. `checks_mob` says that the filter may assume
  * non-MOB families, since htable_mob_check_begin has returned true.
  */
-extern void htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, bool checks_mob);
+extern void htable_request_fill_read(HtableScanDesc *desc, HtableRequest *request, bool checks_mob);
 
 /* Returns the plan's marker rule.  Time travel relies on no NOT NULL column, which may have been filled in later. */
 extern HtableMarkerRule htable_marker_rule_of_scan(const HtableScanDesc *desc, bool is_time_travel,

@@ -38,7 +38,6 @@ typedef struct KeysThenRowsStage
 	/* State for testing the scan node's quals while row keys are collected; NULL if they are not tested then. */
 	HtableDecoder *decoder;
 	ExprContext *econtext;
-	bool		knows_endpoint;	/* A query has asked whether the table has the multi-row endpoint. */
 
 	/* State of the current execution of the scan, which ends with a rescan. */
 	/* Keys are found first, then rows fetched; if false, the input's rows are passed through. */
@@ -95,21 +94,6 @@ narrow_read_to_key_search(KeysThenRowsStage *step, HtableRequest *request)
 	read->references = desc->mapping->options->can->has_servers;
 }
 
-/* May the table have the multi-row endpoint?  Asks the scan's first region, since others need not be online. */
-static bool
-commit_may_be_atomic(const HtableScanDesc *desc, const HtableRequest *request)
-{
-	rc_range	first;
-
-	if (request->feed == NULL)
-		first = request->read.ranges[0];
-	else if (request->feed->next(request->feed, &first))
-		request->feed->rewind(request->feed);
-	else
-		return true;
-	return !htable_endpoint_is_missing(desc->connection, desc->mapping->table_name, first.start);
-}
-
 static bool
 two_step_stage_open(HtableSource *source, HtableRequest *request)
 {
@@ -117,10 +101,8 @@ two_step_stage_open(HtableSource *source, HtableRequest *request)
 	const HtableScanDesc *desc = source->desc;
 	rc_read    *whole = &step->whole.read;
 
-	if (step->decoder != NULL && desc->decoder->target == NULL && !step->knows_endpoint &&
-		commit_may_be_atomic(desc, request))
+	if (step->decoder != NULL && desc->decoder->target == NULL && htable_commit_may_be_atomic(source->desc, request))
 		step->decoder = NULL;
-	step->knows_endpoint = true;
 	step->finds_keys_first = step->decoder != NULL || request->by_time;
 	if (!step->finds_keys_first)
 		return htable_source_open(source->input, request);

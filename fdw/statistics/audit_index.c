@@ -197,7 +197,7 @@ scan_index_for_queued_rows(const HtableAudit *audit, HtableAssumption *assumptio
 		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),
 		.nranges = ranges->nranges,.time_to = PG_INT64_MAX,.max_versions = 1,.filter_ranges = true,
 		.whole = true,.any_order = true,.small_rows = true,.scan_window = audit->mapping->options->scan_window,
-		.scan_concurrency = audit->mapping->options->scan_concurrency
+		.scan_concurrency = audit->mapping->options->scan_concurrency,.charge = htable_budget()
 	};
 
 	htable_columnset_families(&read, entries);

@@ -61,6 +61,8 @@ typedef struct Check
 	double		bytes;
 	bool		is_owner;		/* the role has the privileges of the table's owner */
 	StringInfoData undeclared;	/* quoted names of the cells that no column shows */
+	uint64		partly_shown_rows;	/* Rows that have such cells, and others. */
+	uint64		hidden_rows;	/* Rows that have no cell in a declared family. */
 	MemoryContext context;		/* of what is kept */
 } Check;
 
@@ -223,7 +225,8 @@ note_if_similar(Check *check, int i, const rc_row *row, const char *name, const 
 	MemoryContextSwitchTo(caller);
 }
 
-static void
+/* Notes a cell that is not that of a plain column.  Returns whether no other kind of column shows it either. */
+static bool
 note_undeclared(Check *check, const rc_row *row, const rc_cell *cell)
 {
 	const HtableMapping *mapping = check->table->mapping;
@@ -245,12 +248,15 @@ note_undeclared(Check *check, const rc_row *row, const rc_cell *cell)
 		appendStringInfo(&check->undeclared, " %s", name);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(check->table->row_context);
+	return !is_used;
 }
 
 static bool
 find_undeclared(void *arg, size_t range, const rc_row *row)
 {
 	Check	   *check = arg;
+	bool		has_undeclared = false;
+	bool		is_shown = false;
 
 	for (size_t c = 0; c < row->ncells; c++)
 	{
@@ -258,10 +264,62 @@ find_undeclared(void *arg, size_t range, const rc_row *row)
 		/* The families "L#..." hold Phoenix's local indexes. */
 		if (!is_declared(check->table->mapping, &row->cells[c]) &&
 			(row->cells[c].family.len < 2 || memcmp(row->cells[c].family.data, "L#", 2) != 0))
-			note_undeclared(check, row, &row->cells[c]);
+			has_undeclared |= note_undeclared(check, row, &row->cells[c]);
+		is_shown = is_shown || htable_mapping_reads_family(check->table->mapping, row->cells[c].family);
 	}
+	check->partly_shown_rows += has_undeclared && is_shown;
+	check->hidden_rows += has_undeclared && !is_shown;
+	htable_progress_add(1);
 	check->bytes += htable_probe_bytes(row);
 	return check->sample_rows == 0 || check->bytes <= CHECK_BYTES;
+}
+
+/* Reads the rows again, without values, and fills check->undeclared. */
+static void
+search_undeclared_cells(Check *check, bool in_all_families)
+{
+	rc_read    *read = &check->table->read;
+	const HtableMapping *mapping = check->table->mapping;
+	rc_column  *families = palloc_array(rc_column, mapping->nfamilies);
+
+	for (int i = 0; i < mapping->nfamilies; i++)
+		families[i] = (rc_column) {mapping->families[i],.any_qualifier = true};
+	read->columns = families;
+	read->ncolumns = in_all_families ? 0 : mapping->nfamilies;
+	read->max_versions = 1;
+	read->store_limit = 2 * MaxHeapAttributeNumber; /* An undeclared family may be too wide for a response. */
+	read->limit = check->sample_rows == 0 ? 0 : Max(read->limit, (SIMILAR_ROWS - 1) / read->nranges + 1);
+	if (mapping->options->can->filters)
+		read->filter = htable_fetch_no_values_filter(check->table->connection);
+	check->bytes = 0;
+	initStringInfo(&check->undeclared);
+	htable_probe_table(check->table, find_undeclared, check);
+	if (check->undeclared.len >= UNDECLARED_BYTES)
+		appendStringInfoString(&check->undeclared, " ...");
+}
+
+void
+htable_warn_of_undeclared_cells(Oid relid)
+{
+	HtableMapping *mapping = htable_mapping_make(relid);
+	Check		check = {.columns = palloc0_array(CheckedColumn, mapping->natts)};
+
+	/* No column is to be compared with similar names. */
+	for (int i = 0; i < mapping->natts; i++)
+		check.columns[i].good = 1;
+	htable_progress_begin("searching for undeclared cells");
+	check.table = htable_unplanned_open(htable_unplanned_decoder(mapping, NIL), GetUserId(), "move back",
+										HTABLE_SKIP_RETENTION_CHECK | HTABLE_SKIP_BUDGET);
+	check.table->read.references = mapping->options->can->has_servers;
+	search_undeclared_cells(&check, mapping->options->can->has_servers);
+	if (check.undeclared.len > 0)
+		ereport(WARNING,
+				(errmsg("HBase table \"%s\" has cells that are not copied to \"%s\"",
+						mapping->table_name, mapping->relname),
+				 errdetail("Rows copied in part: " UINT64_FORMAT ". Rows not copied: " UINT64_FORMAT ". Cells:%s",
+						   check.partly_shown_rows, check.hidden_rows, check.undeclared.data),
+				 errhint("Before you drop the HBase table, copy these cells through another foreign table.")));
+	htable_unplanned_close(check.table);
 }
 
 /*
@@ -272,32 +330,18 @@ find_undeclared(void *arg, size_t range, const rc_row *row)
 static void
 report_undeclared_cells(Check *check)
 {
-	rc_read    *read = &check->table->read;
 	const HtableMapping *mapping = check->table->mapping;
-	rc_column  *families = palloc_array(rc_column, mapping->nfamilies);
 	bool		any_absent = false;
 
 	for (int i = 0; i < mapping->natts; i++)
 		any_absent |= is_always_absent(check, i);
 	if (!any_absent && !check->is_owner)
 		return;
-	for (int i = 0; i < mapping->nfamilies; i++)
-		families[i] = (rc_column) {mapping->families[i],.any_qualifier = true};
-	read->columns = families;
-	read->ncolumns = any_absent || mapping->options->can->has_servers ? 0 : mapping->nfamilies;
-	read->max_versions = 1;
-	read->store_limit = 2 * MaxHeapAttributeNumber; /* An undeclared family may be too wide for a response. */
-	read->limit = check->sample_rows == 0 ? 0 : Max(read->limit, (SIMILAR_ROWS - 1) / read->nranges + 1);
-	if (mapping->options->can->filters)
-		read->filter = htable_fetch_no_values_filter(check->table->connection);
-	check->bytes = 0;
-	initStringInfo(&check->undeclared);
-	htable_probe_table(check->table, find_undeclared, check);
+	search_undeclared_cells(check, any_absent || mapping->options->can->has_servers);
 	if (check->is_owner && check->undeclared.len > 0)
 		ereport(NOTICE,
 				(errmsg("rows have cells that no column of foreign table \"%s\" shows", mapping->relname),
-				 errdetail("Cells:%s%s", check->undeclared.data,
-						   check->undeclared.len < UNDECLARED_BYTES ? "" : " ...")));
+				 errdetail("Cells:%s", check->undeclared.data)));
 	for (int i = 0; i < mapping->natts && mapping->nkeys == 0; i++)
 	{
 		if (is_always_absent(check, i) && check->columns[i].absent > 0 && check->columns[i].reason == NULL)

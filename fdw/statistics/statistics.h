@@ -286,6 +286,9 @@ extern Relation htable_open_relation(Oid relid);
 /* Gives a NOTICE that recommends preloading the library, unless sessions already preload it. */
 extern void htable_tell_of_preloading(void);
 
+/* For htable_move_back: reads all of a foreign table's row keys and qualifiers, and warns of cells without a column. */
+extern void htable_warn_of_undeclared_cells(Oid relid);
+
 /* ---- analyze.c ---- */
 
 extern bool htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire,

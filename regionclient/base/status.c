@@ -66,6 +66,7 @@ static const rc_status_info infos[] = {
 	ROW(RC_UNSUPPORTED, RC_SURFACE, false, true),
 	ROW(RC_TOO_OLD, RC_SURFACE, false, true),
 	ROW(RC_CONDITION_IGNORED, RC_SURFACE, false, false),
+	ROW(RC_OVER_BUDGET, RC_SURFACE, false, true),
 
 	ROW(RC_TABLE_MISSING, RC_SURFACE, false, true),
 	ROW(RC_NAMESPACE_MISSING, RC_SURFACE, false, true),

@@ -269,7 +269,8 @@ link_create(rc_client *client, const char *host, uint16_t port, const char *serv
 	/* by Kerberos the preamble is a part of the login */
 	if (!rc_login_by_kerberos(client))
 		rc_frame_put_preamble(&link->out.buf);
-	rc_frame_put_header(&link->out.buf, client->config.user[0] != '\0' ? client->config.user : NULL, service);
+	rc_frame_put_header(&link->out.buf, client->config.user[0] != '\0' ? client->config.user : NULL, service,
+						client->host.session_label != NULL ? client->host.session_label(client->host.ctx) : NULL);
 	link->server = link->out.buf.failed ? NULL : rc_server_get(client, host, port);
 	if (link->server == NULL)
 	{

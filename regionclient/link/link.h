@@ -55,6 +55,7 @@ struct rc_call
 	rc_response response;
 	rc_error	error;			/* error.server: this server, or the one a region moved to */
 	int64_t		waited;			/* duration in ms, excluding the login */
+	uint64_t	examined;		/* rows that the server examined; set by the owner before the call is reported */
 	bool		told;			/* already reported to rc_host.call_over */
 };
 

@@ -112,6 +112,7 @@ rc_call_tell(rc_call *call, uint64_t rows_to_report)
 		.sent = call->request_size,
 		.received = call->size,
 		.rows = rows_to_report,
+		.examined = call->examined,
 		.error = failed ? &call->error : NULL,
 		.again = failed && rc_status_lookup(call->status)->action != RC_SURFACE
 	};

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "budget.h"
 #include "regionclient/wire/cells.h"
 #include "regionclient/cluster/region_call.h"
 #include "regionclient/wire/multi_answer.h"
@@ -67,6 +68,7 @@ struct rc_multi
 	rc_locate	locate;
 	rc_call    *kept;			/* answers, which hold the rows */
 	size_t		kept_bytes;
+	bool		is_charged;		/* the keys are charged to the read's budget */
 	bool		progress;		/* the round brought an answer */
 	bool		has_failure;	/* ... and a failure */
 	rc_error	failure;
@@ -316,6 +318,10 @@ send_batches(rc_multi *multi, rc_retry *retry, rc_error *err)
 {
 	if (!make_batches(multi))
 		return rc_no_memory(err);
+	/* Keys are charged before they are sent, and only once, although some may be sent again. */
+	if (!multi->is_charged && rc_budget_charge(multi->spec, multi->nkeys, err) != RC_OK)
+		return err->status;
+	multi->is_charged = true;
 	multi->progress = false;
 	multi->has_failure = false;
 	multi->phase = MULTI_WAIT;
@@ -548,6 +554,9 @@ take_batch(rc_multi *multi, get_batch *batch, rc_retry *retry, rc_error *err)
 		return RC_OK;
 	}
 	status = batch->n == 1 ? take_get(multi, batch, err) : take_multi(multi, batch, retry, err);
+	for (size_t i = 0; i < batch->n; i++)
+		call->examined += multi->asked[batch->first + i]->answered;
+	multi->stats->examined += call->examined;
 	rc_call_tell(call, count_found(multi, batch));
 	/* the keys hold views into it */
 	call->next = multi->kept;

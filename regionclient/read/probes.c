@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "budget.h"
 #include "regionclient/cluster/client.h"
 #include "overlap.h"
 #include "readspec.h"
@@ -80,7 +81,9 @@ rc_probes_open(rc_client *client, const rc_read *read, int in_flight, rc_probes 
 		return status;
 	}
 	new->client = client;
+	rc_budget_fit(&new->spec, read);
 	new->room = in_flight < 1 ? 1 : in_flight > MAX_IN_FLIGHT ? MAX_IN_FLIGHT : in_flight;
+	new->room = rc_budget_scanners(&new->spec, new->room);
 	*probes = new;
 	return RC_OK;
 }

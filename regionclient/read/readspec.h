@@ -9,6 +9,8 @@
 #include "regionclient/wire/tablename.h"
 #include "regionclient/wire/wire.pb-c.h"
 
+#define RC_MAX_READ_ATTRIBUTES	8
+
 struct rc_memory;
 
 typedef struct rc_readspec
@@ -43,6 +45,9 @@ typedef struct rc_readspec
 	bool		jumps;			/* the filter skips far ahead, so the server should not read ahead */
 	bool		(*accept) (void *ctx, const rc_row *row);	/* optional client-side row filter */
 	void	   *accept_ctx;
+	int64_t		(*charge) (uint64_t rows);	/* as in rc_read; budget.c sets this and the next two fields */
+	bool		reopens;		/* a scanner is replaced when the server cuts its response short */
+	uint32_t	sampled_rows;	/* if the filter passes samples, the maximum rows of a response; otherwise 0 */
 
 	/* Prebuilt fields of Scan and Get requests. */
 	Htable__Wire__Column **columns;
@@ -56,8 +61,8 @@ typedef struct rc_readspec
 	int			patience;
 	bool		is_raw;			/* delete markers are wanted */
 	bool		gets_counts;	/* A coprocessor returns cells of its own. */
-	Htable__Wire__NameBytesPair flags[8];	/* storage for the request attributes */
-	Htable__Wire__NameBytesPair *attributes[8];
+	Htable__Wire__NameBytesPair flags[RC_MAX_READ_ATTRIBUTES];	/* storage for the request attributes */
+	Htable__Wire__NameBytesPair *attributes[RC_MAX_READ_ATTRIBUTES];
 	size_t		nattributes;
 
 	struct rc_memory *memory;	/* owns the memory of the fields above */

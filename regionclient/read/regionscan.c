@@ -28,6 +28,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "budget.h"
 #include "regionclient/cluster/metakeys.h"
 #include "regionclient/cluster/region_call.h"
 #include "reversecheck.h"
@@ -85,6 +86,7 @@ struct rc_regionscan
 	uint32_t	limit_sent;		/* rows after which the server was to end the scan; 0: none */
 	bool		marked;			/* the last row of the scanner came as one that may go on */
 	bool		quick;			/* the last answer was */
+	bool		is_streaming;	/* with spec->reopens: the scanner will not cut another response short (budget.h) */
 
 	rc_scan_answer parsed;		/* the last answer that came */
 	rc_scanrows rows;
@@ -149,7 +151,7 @@ has_enough(const rc_regionscan *scan)
 static bool
 wants_heartbeats(const rc_regionscan *scan, bool opens)
 {
-	return opens || !scan->spec->dense || !scan->quick || scan->stats->timeouts > 0;
+	return opens || scan->spec->reopens || !scan->spec->dense || !scan->quick || scan->stats->timeouts > 0;
 }
 
 /* What open and next have in common. */
@@ -158,6 +160,7 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 {
 	uint64_t	ask = scan->limited ? rows_to_ask(scan) : scan->rows_wanted;
 
+	request->has_track_scan_metrics = request->track_scan_metrics = true;
 	if (scan->check.held != NULL)
 	{
 		request->has_number_of_rows = true;
@@ -166,10 +169,13 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 	}
 	if (scan->spec->first_rows > 0 && ask > scan->rows_wanted)
 		ask = scan->rows_wanted;
+	if (scan->spec->sampled_rows > 0 && ask > scan->spec->sampled_rows)
+		ask = scan->spec->sampled_rows;
 	if (ask > MOST_ROWS)
 		ask = MOST_ROWS;
 	request->has_number_of_rows = true;
-	request->number_of_rows = (uint32_t) ask;
+	/* a scanner that is to be replaced only completes its row */
+	request->number_of_rows = !opens && scan->is_streaming ? 1 : (uint32_t) ask;
 
 	/* reversed scanners end with their answer (take_answer), which must be whole rows then */
 	request->has_client_handles_partials = true;
@@ -206,26 +212,25 @@ send_open(rc_regionscan *scan, rc_retry *retry)
 {
 	Htable__Wire__ScanRequest request = HTABLE__WIRE__SCAN_REQUEST__INIT;
 	Htable__Wire__RegionSpecifier region = rc_region_specifier(scan->region->name);
-	Htable__Wire__Scan message = HTABLE__WIRE__SCAN__INIT;
+	rc_scanmessage message;
 	rc_place	at = resume_place(scan);
 
 	rc_scanmessage_fill(&message, &scan->place, scan->region, &at, is_short(scan));
-	message.has_max_result_size = true;
-	message.max_result_size = rc_min(scan->fetch_bytes, scan->client->config.max_response_size);
+	message.scan.has_max_result_size = true;
+	message.scan.max_result_size = rc_min(scan->fetch_bytes, scan->client->config.max_response_size);
 	fill_request(scan, &request, true);
 	request.region = &region;
-	request.scan = &message;
+	request.scan = &message.scan;
 	if (scan->check.held != NULL)
 		rc_reversecheck_request(&scan->check, &scan->asked, &request);
 	else
 	{
-		request.has_track_scan_metrics = request.track_scan_metrics = needs_check(scan);
 		scan->check.opened = rc_client_now(scan->client);
 		scan->stats->regions += !scan->reopens;
 		scan->reopens = false;
 	}
 	scan->call_opens = true;
-	scan->marked = false;
+	scan->marked = scan->is_streaming = false;
 	scan->next_seq = 0;
 	send(scan, retry, &request);
 }
@@ -278,19 +283,33 @@ is_over(const rc_regionscan *scan)
 		scan->rows.waiting_rows + parsed->partial >= scan->left;
 }
 
-/* Counts as progress, for the clock and the tries. */
-static void
+/* Counts as progress, for the clock and the tries.  Returns whether the response has shown any. */
+static bool
 note_progress(rc_regionscan *scan, rc_retry *retry)
 {
 	const rc_scan_answer *parsed = &scan->parsed;
+	bool		followed = !scan->rows.tail_partial && (parsed->nresults == 0 || scan->spec->reopens) &&
+		rc_scanplace_follow(&scan->place, scan->region, parsed->cursor);
+	bool		has_progress = followed || parsed->nresults > 0 || !parsed->more_results || !parsed->more_in_region;
 
-	if (parsed->nresults > 0 || !parsed->more_results || !parsed->more_in_region)
-		rc_retry_progress(retry);
-	else if (!scan->rows.tail_partial &&
-			 rc_scanplace_follow(&scan->place, scan->region, parsed->cursor))
+	if (has_progress)
 		rc_retry_progress(retry);
 	else if (!scan->call_opens)
 		rc_retry_alive(retry);
+	return has_progress;
+}
+
+/* Is the open scanner to be replaced after this response? */
+static bool
+needs_new_scanner(rc_regionscan *scan, bool has_progress)
+{
+	const rc_scan_answer *parsed = &scan->parsed;
+
+	if (needs_check(scan))
+		return parsed->nresults > 0 || !scan->scanner_open;
+	/* if all rows are returned, the size of a response bounds them */
+	scan->is_streaming |= scan->spec->reopens && parsed->heartbeat && (!scan->spec->dense || parsed->nresults == 0);
+	return scan->is_streaming && has_progress && !scan->rows.tail_partial;
 }
 
 /*
@@ -334,6 +353,7 @@ queue_rows(rc_regionscan *scan, rc_call *call, rc_retry *retry, rc_error *err)
 {
 	rc_scan_answer *parsed = &scan->parsed;
 	uint64_t	waiting = scan->rows.waiting_rows;
+	bool		has_progress;
 
 	if (parsed->nresults > 0)
 		scan->marked = parsed->partial;
@@ -343,12 +363,12 @@ queue_rows(rc_regionscan *scan, rc_call *call, rc_retry *retry, rc_error *err)
 		return rc_no_memory(err);
 	}
 	rc_call_tell(call, scan->rows.waiting_rows - waiting);
-	note_progress(scan, retry);
+	has_progress = note_progress(scan, retry);
 	if (is_over(scan))
 		scan->phase = SCAN_END;
 	else if (!parsed->more_results)
 		scan->phase = SCAN_OPEN;
-	else if (parsed->more_in_region && needs_check(scan) && (parsed->nresults > 0 || !scan->scanner_open))
+	else if (parsed->more_in_region && needs_new_scanner(scan, has_progress))
 	{
 		close_scanner(scan);
 		scan->reopens = true;
@@ -393,6 +413,17 @@ continue_check(rc_regionscan *scan, rc_reverse_verdict verdict, rc_retry *retry,
 	return RC_OK;
 }
 
+/* Adds the response in scan->parsed to the statistics and to the budget. */
+static rc_status
+count_response(rc_regionscan *scan, rc_call *call, rc_error *err)
+{
+	if (!rc_reversecheck_asks_read_point(&scan->check))
+		scan->stats->bytes += call->size - rc_scan_answer_metrics_size(&scan->parsed);
+	call->examined = rc_scan_answer_examined(&scan->parsed);
+	scan->stats->examined += call->examined;
+	return rc_budget_charge(scan->spec, call->examined, err);
+}
+
 static rc_status
 take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 {
@@ -400,10 +431,11 @@ take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	rc_status	status;
 
 	scan->call = NULL;
-	scan->stats->bytes += call->size - (needs_check(scan) ? rc_reversecheck_overhead(&scan->check, call) : 0);
 	scan->received += call->size;
 	scan->quick = rc_client_now(scan->client) - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
 	status = take_message(scan, call, scan->call_opens, err);
+	if (status == RC_OK)
+		status = count_response(scan, call, err);
 	if (status == RC_OK && scan->check.held != NULL)
 	{
 		rc_reverse_verdict verdict = rc_reversecheck_judge(&scan->check, &scan->parsed, call->response.cells);
@@ -556,6 +588,8 @@ advance(rc_regionscan *scan, rc_retry *retry, bool ask, rc_error *err)
 			status = step_wait(scan, retry, err);
 		}
 		else if (!ask || !rc_regionscan_can_ask(scan))
+			break;
+		else if ((status = rc_budget_charge(scan->spec, 0, err)) != RC_OK)
 			break;
 		else if (scan->phase == SCAN_OPEN)
 		{
@@ -716,7 +750,7 @@ rc_regionscan_create(const rc_readspec *spec, const rc_range *range,
 	scan->stats = stats;
 	scan->reversed = spec->reversed;
 	/* a server would count rows that are left out here */
-	scan->limited = limit > 0 && !rc_readspec_picks(spec, range);
+	scan->limited = limit > 0 && !rc_readspec_picks(spec, range) && spec->sampled_rows == 0;
 	scan->left = limit;
 	scan->fetch_bytes = spec->fetch_bytes;
 	scan->rows_wanted = first_answer(spec, wide);

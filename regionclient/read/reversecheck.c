@@ -21,19 +21,12 @@
 #include <string.h>
 
 #include "regionclient/wire/cells.h"
-#include "regionclient/wire/field.h"
 
 /* A flush writes, closes, renames and opens a file.  This is half of the shortest time seen, on a local disk. */
 #define SHORTEST_FLUSH_MS	3
 
 /* Bytes by which a key range may have grown when it is read again.  Beyond that, a new response takes less memory. */
 #define MAX_GROWTH	((size_t) 8 * 1024 * 1024)
-
-/* Field numbers of ScanResponse, ScanMetrics and NameInt64Pair */
-#define RESPONSE_METRICS_FIELD	10
-#define METRICS_PAIR_FIELD		1
-#define PAIR_NAME_FIELD			1
-#define PAIR_VALUE_FIELD		2
 
 /* Follows each row in check->reread, so that the rows can be read from the end. */
 typedef struct row_trailer
@@ -42,31 +35,13 @@ typedef struct row_trailer
 	uint32_t	ncells;
 } row_trailer;
 
-/* Gets a counter of ServerSideScanMetrics from a ScanResponse.  Returns false if it has none of this name. */
-static bool
-find_metric(rc_bytes message, const char *wanted, uint64_t *value)
-{
-	rc_bytes	metrics;
-	rc_bytes	pair;
-	rc_bytes	name;
-	rc_reader	r;
-
-	if (!rc_field_find_bytes(message, RESPONSE_METRICS_FIELD, &metrics))
-		return false;
-	rc_reader_init(&r, metrics);
-	while (rc_field_next_bytes(&r, METRICS_PAIR_FIELD, &pair))
-		if (rc_field_find_bytes(pair, PAIR_NAME_FIELD, &name) && rc_bytes_equal(name, rc_bytes_cstr(wanted)))
-			return rc_field_find_varint(pair, PAIR_VALUE_FIELD, value);
-	return false;
-}
-
 /* Returns whether a flush may have damaged the response that opened a scanner. */
 static bool
-may_be_damaged(const rc_reversecheck *check, const rc_readspec *spec, const rc_call *call)
+may_be_damaged(const rc_reversecheck *check, const rc_readspec *spec, const rc_scan_answer *response)
 {
 	uint64_t	value;
 
-	if (find_metric(call->response.message, "RPC_SCAN_PROCESSING_TIME", &value))
+	if (rc_scan_answer_metric(response, "RPC_SCAN_PROCESSING_TIME", &value))
 		return value >= SHORTEST_FLUSH_MS;
 
 	/*
@@ -74,7 +49,7 @@ may_be_damaged(const rc_reversecheck *check, const rc_readspec *spec, const rc_c
 	 * count a skipped row as filtered, but not one that loses only some of its families.
 	 */
 	return rc_client_now(spec->client) - check->opened >= SHORTEST_FLUSH_MS &&
-		(spec->ncolumns != 1 || (find_metric(call->response.message, "ROWS_FILTERED", &value) && value > 0));
+		(spec->ncolumns != 1 || (rc_scan_answer_metric(response, "ROWS_FILTERED", &value) && value > 0));
 }
 
 /* Advances *block past a row of `ncells` cells, and gets its key.  Returns false if the cells are malformed. */
@@ -103,7 +78,7 @@ rc_reversecheck_hold(rc_reversecheck *check, const rc_readspec *spec, rc_call *c
 	/* a scanner without a row yet stays open, and its first response with rows is verified from the start */
 	if (response->nresults == 0 && response->more_in_region)
 		return RC_OK;
-	if (check->read_point == 0 || (response->has_read_point && !may_be_damaged(check, spec, call)))
+	if (check->read_point == 0 || (response->has_read_point && !may_be_damaged(check, spec, response)))
 	{
 		check->has_discarded = false;
 		return RC_OK;
@@ -225,19 +200,6 @@ rc_reversecheck_accept(rc_reversecheck *check, rc_scan_answer *response, rc_erro
 	check->held = NULL;
 	check->has_discarded = false;
 	return RC_OK;
-}
-
-size_t
-rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call)
-{
-	rc_bytes	metrics;
-
-	if (rc_reversecheck_asks_read_point(check))
-		return call->size;
-	if (!rc_field_find_bytes(call->response.message, RESPONSE_METRICS_FIELD, &metrics) || metrics.len == 0)
-		return 0;
-	/* the field's tag and length take up to three bytes */
-	return metrics.len + 3;
 }
 
 void

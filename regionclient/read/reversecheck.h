@@ -52,12 +52,6 @@ extern rc_reverse_verdict rc_reversecheck_judge(rc_reversecheck *check, const rc
 												rc_bytes block);
 
 /*
- * Returns how many bytes of a response only serve to decide whether to read again: its scan metrics, or the whole
- * response to a request for the read point.
- */
-extern size_t rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call);
-
-/*
  * Ends verification, and describes the verified rows of check->held in `response`.  If that succeeds, check->held
  * becomes NULL, and the caller owns the call.
  */

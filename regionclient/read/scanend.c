@@ -37,8 +37,11 @@ rc_scanend_orphan(rc_link *link, rc_call *call)
 	rc_scan_answer answer;
 
 	rc_scan_answer_init(&answer, &call->client->host);
-	if (rc_scan_answer_parse(&answer, call->response.message, call->response.cells.len, NULL) == RC_OK &&
-		answer.has_scanner_id && answer.more_results && answer.more_in_region)
-		rc_scanend_send(link, call->client, answer.scanner_id);
+	if (rc_scan_answer_parse(&answer, call->response.message, call->response.cells.len, NULL) == RC_OK)
+	{
+		call->examined = rc_scan_answer_examined(&answer);
+		if (answer.has_scanner_id && answer.more_results && answer.more_in_region)
+			rc_scanend_send(link, call->client, answer.scanner_id);
+	}
 	rc_scan_answer_free(&answer);
 }

@@ -27,23 +27,44 @@ read_type(const rc_scanplace *place, const rc_region *region, const rc_place *at
 {
 	bool		whole = !needs_stop(place, region) && (at->unbounded || rc_bytes_compare(at->key, region->start) <= 0);
 
+	if (place->spec->reopens)
+		return HTABLE__WIRE__SCAN__READ_TYPE__DEFAULT;
 	if (is_short || place->spec->jumps)
 		return HTABLE__WIRE__SCAN__READ_TYPE__PREAD;
 	return place->spec->reversed || (whole && region->is_long) ? HTABLE__WIRE__SCAN__READ_TYPE__STREAM :
 		HTABLE__WIRE__SCAN__READ_TYPE__DEFAULT;
 }
 
+/* Sets the read's attributes, and the session's label as the operation ID (OperationWithAttributes.ID_ATRIBUTE). */
+static void
+set_attributes(rc_scanmessage *message, const rc_readspec *spec)
+{
+	const rc_host *host = &spec->client->host;
+
+	memcpy(message->attributes, spec->attributes, sizeof(spec->attributes));
+	message->scan.attribute = message->attributes;
+	message->scan.n_attribute = spec->nattributes;
+	if (host->session_label == NULL)
+		return;
+	htable__wire__name_bytes_pair__init(&message->id);
+	message->id.name = "_operation.attributes.id";
+	message->id.has_value = true;
+	message->id.value = rc_binary_data(rc_bytes_cstr(host->session_label(host->ctx)));
+	message->attributes[message->scan.n_attribute++] = &message->id;
+}
+
 void
-rc_scanmessage_fill(Htable__Wire__Scan *message, const rc_scanplace *place, const rc_region *region,
+rc_scanmessage_fill(rc_scanmessage *storage, const rc_scanplace *place, const rc_region *region,
 					const rc_place *at, bool is_short)
 {
 	const rc_readspec *spec = place->spec;
 	const rc_range *range = place->range;
+	Htable__Wire__Scan *message = &storage->scan;
 
+	htable__wire__scan__init(message);
+	set_attributes(storage, spec);
 	message->n_column = spec->ncolumns;
 	message->column = spec->columns;
-	message->n_attribute = spec->nattributes;
-	message->attribute = (Htable__Wire__NameBytesPair **) spec->attributes;
 	message->filter = spec->filter;
 	message->time_range = spec->has_time_range ? (Htable__Wire__TimeRange *) &spec->time_range : NULL;
 	message->has_max_versions = true;
@@ -64,7 +85,7 @@ rc_scanmessage_fill(Htable__Wire__Scan *message, const rc_scanplace *place, cons
 	message->include_stop_row = spec->reversed ? range->start_inclusive : range->stop_inclusive;
 	message->has_read_type = true;
 	message->read_type = read_type(place, region, at, is_short);
-	message->has_need_cursor_result = message->need_cursor_result = spec->filtered;
+	message->has_need_cursor_result = message->need_cursor_result = spec->filtered || spec->reopens;
 
 	/*
 	 * Never: a server that reads the other families only for the rows that a

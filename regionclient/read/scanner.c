@@ -8,6 +8,7 @@
  * sent or waited for.  A call that was interrupted is continued by the next
  * one, with the same clock.
  */
+#include "budget.h"
 #include "regionclient/cluster/client.h"
 #include "regionclient/cluster/registry.h"
 #include "readspec.h"
@@ -56,6 +57,7 @@ rc_scanner_open(rc_client *client, const rc_read *read,
 		return status;
 	}
 	new->client = client;
+	rc_budget_fit(&new->spec, read);
 	if (new->spec.salt_buckets > 0)
 		new->salted = rc_salted_create(&new->spec, &new->stats);
 	else

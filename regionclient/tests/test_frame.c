@@ -82,7 +82,7 @@ test_connect(void)
 
 	rc_buf_init(&buf, &test_host);
 	rc_frame_put_preamble(&buf);
-	rc_frame_put_header(&buf, "hbase", "ClientService");
+	rc_frame_put_header(&buf, "hbase", "ClientService", NULL);
 	ok(sends(&buf, "connect + first Get", 0), "preamble and connection header are as captured");
 }
 
@@ -692,7 +692,7 @@ test_no_memory(void)
 		test_host_fail(n);
 		rc_buf_init(&buf, &test_host);
 		rc_frame_put_preamble(&buf);
-		rc_frame_put_header(&buf, "hbase", "ClientService");
+		rc_frame_put_header(&buf, "hbase", "ClientService", NULL);
 		sent = !buf.failed;
 		rc_buf_free(&buf);
 		buf = get_request(0, "r1", "f");

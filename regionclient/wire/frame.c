@@ -93,8 +93,10 @@ rc_frame_put_preamble(rc_buf *out)
 }
 
 void
-rc_frame_put_header(rc_buf *out, const char *user, const char *service)
+rc_frame_put_header(rc_buf *out, const char *user, const char *service, const char *label)
 {
+	Htable__Wire__NameBytesPair session = HTABLE__WIRE__NAME_BYTES_PAIR__INIT;
+	Htable__Wire__NameBytesPair *attributes[] = {&session};
 	Htable__Wire__ConnectionHeader header = HTABLE__WIRE__CONNECTION_HEADER__INIT;
 	Htable__Wire__UserInformation info = HTABLE__WIRE__USER_INFORMATION__INIT;
 	Htable__Wire__VersionInfo version = HTABLE__WIRE__VERSION_INFO__INIT;
@@ -116,6 +118,14 @@ rc_frame_put_header(rc_buf *out, const char *user, const char *service)
 	header.service_name = (char *) service;
 	header.cell_block_codec_class = CELL_CODEC;
 	header.version_info = &version;
+	if (label != NULL)
+	{
+		session.name = "session";
+		session.has_value = true;
+		session.value = (ProtobufCBinaryData) {strlen(label), (uint8_t *) label};
+		header.attribute = attributes;
+		header.n_attribute = 1;
+	}
 
 	start = out->len;
 	rc_buf_put_u32(out, 0);

@@ -22,8 +22,11 @@
 /* Appends the connection preamble for SIMPLE authentication. */
 extern void rc_frame_put_preamble(rc_buf *out);
 
-/* Appends the ConnectionHeader, which follows the login.  A NULL user means the user who has logged in. */
-extern void rc_frame_put_header(rc_buf *out, const char *user, const char *service);
+/*
+ * Appends the ConnectionHeader, which follows the login.  A NULL user means the user who has logged in.  `label` is the
+ * result of rc_host.session_label, or NULL.
+ */
+extern void rc_frame_put_header(rc_buf *out, const char *user, const char *service, const char *label);
 
 typedef struct rc_request
 {

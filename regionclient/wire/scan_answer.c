@@ -20,8 +20,14 @@
 #define PARTIAL_FLAG_PER_RESULT	7
 #define MORE_RESULTS_IN_REGION	8
 #define HEARTBEAT_MESSAGE		9
+#define SCAN_METRICS			10
 #define MVCC_READ_POINT			11
 #define CURSOR					12
+
+/* Field numbers of ScanMetrics and NameInt64Pair. */
+#define METRICS_PAIR			1
+#define PAIR_NAME				1
+#define PAIR_VALUE				2
 
 /* The smallest cell: lengths, and a key with a row of one byte. */
 #define MIN_CELL				(12 + 12 + 1)
@@ -114,6 +120,8 @@ repeated(rc_scan_answer *answer, const rc_field *f, flags *fl, size_t *left)
 static void
 single(rc_scan_answer *answer, rc_reader *r, const rc_field *f)
 {
+	if (f->number == SCAN_METRICS && rc_field_is(r, f, RC_FIELD_BYTES))
+		answer->metrics = f->bytes;
 	if (f->number == CURSOR)
 	{
 		if (rc_field_is(r, f, RC_FIELD_BYTES))
@@ -166,7 +174,7 @@ rc_scan_answer_parse(rc_scan_answer *answer, rc_bytes message, size_t cells_len,
 	answer->more_in_region = true;
 	answer->heartbeat = answer->has_read_point = false;
 	answer->read_point = 0;
-	answer->cursor = rc_bytes_of(NULL, 0);
+	answer->cursor = answer->metrics = rc_bytes_of(NULL, 0);
 	rc_reader_init(&r, message);
 	while (status == RC_OK && rc_field_next(&r, &f))
 	{
@@ -184,4 +192,30 @@ rc_scan_answer_parse(rc_scan_answer *answer, rc_bytes message, size_t cells_len,
 		return rc_error_set(err, RC_PROTOCOL, "response to Scan marks a row as partial that is not the last");
 	answer->partial = fl.set == 1;
 	return RC_OK;
+}
+
+bool
+rc_scan_answer_metric(const rc_scan_answer *answer, const char *wanted, uint64_t *value)
+{
+	rc_bytes	pair;
+	rc_bytes	name;
+	rc_reader	r;
+
+	rc_reader_init(&r, answer->metrics);
+	while (rc_field_next_bytes(&r, METRICS_PAIR, &pair))
+		if (rc_field_find_bytes(pair, PAIR_NAME, &name) && rc_bytes_equal(name, rc_bytes_cstr(wanted)))
+			return rc_field_find_varint(pair, PAIR_VALUE, value);
+	return false;
+}
+
+uint64_t
+rc_scan_answer_examined(const rc_scan_answer *answer)
+{
+	uint64_t	returned = answer->nresults - answer->partial;
+	uint64_t	scanned;
+
+	/* a coprocessor that wraps the scanner may keep it from counting */
+	if (!rc_scan_answer_metric(answer, "ROWS_SCANNED", &scanned) || scanned < returned || scanned > INT32_MAX)
+		return returned;
+	return scanned;
 }

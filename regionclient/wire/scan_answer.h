@@ -22,6 +22,7 @@ typedef struct rc_scan_answer
 	bool		has_read_point; /* has mvcc_read_point, sent since HBase 1.4 when a scanner is opened */
 	uint64_t	read_point;		/* its value, or 0 */
 	rc_bytes	cursor;			/* row key that the scanner has reached, or empty */
+	rc_bytes	metrics;		/* the ScanMetrics message of this response, or empty */
 } rc_scan_answer;
 
 extern void rc_scan_answer_init(rc_scan_answer *answer, const rc_host *host);
@@ -33,5 +34,18 @@ extern void rc_scan_answer_free(rc_scan_answer *answer);
  */
 extern rc_status rc_scan_answer_parse(rc_scan_answer *answer, rc_bytes message,
 									  size_t cells_len, rc_error *err);
+
+/* Gets a counter of HBase's ServerSideScanMetrics.  Returns false if the response has none of this name. */
+extern bool rc_scan_answer_metric(const rc_scan_answer *answer, const char *wanted, uint64_t *value);
+
+/* Returns the rows that the server examined for the response. */
+extern uint64_t rc_scan_answer_examined(const rc_scan_answer *answer);
+
+/* Returns the bytes that the metrics take in the response, with up to three for the field's tag and length. */
+static inline size_t
+rc_scan_answer_metrics_size(const rc_scan_answer *answer)
+{
+	return answer->metrics.len > 0 ? answer->metrics.len + 3 : 0;
+}
 
 #endif							/* RC_SCAN_ANSWER_H */

@@ -73,8 +73,8 @@ my %reads = (
 	check_table => "'f'", key_ranges => "'f', 2", split_keys => '2', move_back => "'m'");
 
 # Functions that do not change HBase and are not called here.  mirror_copies.pl calls those of mirrors.
-my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_attempts commit_rows commit_forget
-	mirror_compare
+my @local = qw(fdw_handler fdw_validator keep_cells stat_reset stat_servers_1_7 commit_attempts
+	commit_rows commit_forget mirror_compare
 	mirror_retry mirror_wait mirror_end refuse_change check_index_command);
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"

@@ -1,7 +1,10 @@
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.apache.hadoop.hbase.Cell;
 import org.apache.hadoop.hbase.HRegionLocation;
 import org.apache.hadoop.hbase.RegionMetrics;
@@ -10,10 +13,13 @@ import org.apache.hadoop.hbase.TableName;
 import org.apache.hadoop.hbase.client.Admin;
 import org.apache.hadoop.hbase.client.Connection;
 import org.apache.hadoop.hbase.client.Get;
+import org.apache.hadoop.hbase.client.LogEntry;
+import org.apache.hadoop.hbase.client.OnlineLogRecord;
 import org.apache.hadoop.hbase.client.RegionLocator;
 import org.apache.hadoop.hbase.client.Result;
 import org.apache.hadoop.hbase.client.ResultScanner;
 import org.apache.hadoop.hbase.client.Scan;
+import org.apache.hadoop.hbase.client.ServerType;
 import org.apache.hadoop.hbase.client.Table;
 import org.apache.hadoop.hbase.filter.FirstKeyOnlyFilter;
 
@@ -90,6 +96,20 @@ final class Reader {
             }
         }
         out.println(rows);
+        out.flush();
+    }
+
+    /** Prints the method and connection attributes of each call in the servers' log of large responses. */
+    void largeLog() throws Exception {
+        try (Admin admin = connection.getAdmin()) {
+            Set<ServerName> servers = new HashSet<>(admin.getRegionServers());
+            for (LogEntry entry : admin.getLogEntries(servers, "LARGE_LOG", ServerType.REGION_SERVER, 256, Map.of())) {
+                OnlineLogRecord call = (OnlineLogRecord) entry;
+                Map<?, ?> attributes = (Map<?, ?>) call.getClass().getMethod("getConnectionAttributes").invoke(call);
+                attributes.forEach((name, value) ->
+                    out.println(call.getMethodName() + "\t" + name + "\t" + Escapes.text((byte[]) value)));
+            }
+        }
         out.flush();
     }
 

@@ -46,6 +46,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * regions   TABLE                                  start key, end key, server
  * count     TABLE
  * examined  TABLE                                  the rows that its open regions have returned or filtered out
+ * large-log                                        the connection attributes of large calls; needs HBase 2.6
  * snapshot  TABLE NAME                             in place of one of that name
  * restore   TABLE NAME                             of a disabled table; one that is not there becomes a clone
  * export    NAME FOLDER                            by ExportSnapshot
@@ -195,6 +196,7 @@ final class Script implements Closeable {
             case "dump-gets": reader.dumpByGets(table(word)); break;
             case "regions": reader.regions(table(word)); break;
             case "count": reader.count(table(word)); break;
+            case "large-log": reader.largeLog(); break;
             case "examined": reader.examined(table(word)); break;
             case "snapshot": snapshots.take(table(word), word[2]); break;
             case "restore": snapshots.restore(table(word), word[2]); break;
