@@ -155,14 +155,14 @@ run_without_workers(COMPAT_EXECUTOR_RUN_PARAMS)
 static void
 run_executor(COMPAT_EXECUTOR_RUN_PARAMS)
 {
-	if (unlikely(htable_examined_rows_limit >= 0))
-		htable_budget_resume_query(queryDesc->estate);
+	int64		examined = htable_examined_rows_limit >= 0 ? htable_budget_resume_query(queryDesc->estate) : -1;
+
 	if (queryDesc->plannedstmt->parallelModeNeeded && must_run_without_parallel_workers(queryDesc->estate))
 		run_without_workers(COMPAT_EXECUTOR_RUN_ARGS);
 	else
 		next.executor_run(COMPAT_EXECUTOR_RUN_ARGS);
-	if (unlikely(htable_examined_rows_limit >= 0) && count > 0)
-		htable_budget_suspend_query(queryDesc->estate);
+	if (unlikely(examined >= 0) && count > 0)
+		htable_budget_suspend_query(queryDesc->estate, examined);
 	/*
 	 * End the query's temporary row locks (reservations), so that a cursor keeps only its returned rows locked.  A
 	 * data-modifying WITH finishes later.

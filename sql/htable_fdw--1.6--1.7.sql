@@ -23,7 +23,7 @@ CREATE FUNCTION htable_stat_servers_1_7(
   OUT get_ms bigint, OUT write_ms bigint, OUT other_ms bigint, OUT last_error text, OUT last_error_at timestamptz,
   OUT rows_examined bigint)
 RETURNS SETOF record
-AS 'MODULE_PATHNAME', 'htable_stat_servers'
+AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION htable_stat_servers_1_7() IS
   'adds rows_examined to htable_stat_servers(); called by the view htable_stat_servers';

@@ -280,9 +280,12 @@ extern HtableCharge htable_budget(void);
 /* Gives each statement of a query string a budget of its own.  Must be called before any statement runs. */
 extern void htable_budget_begin_statement(const PlannedStmt *plan, const char *sql);
 
-/* Carry the count of a cursor from one fetch to the next.  They are called before and after the executor runs. */
-extern void htable_budget_resume_query(const EState *estate);
-extern void htable_budget_suspend_query(const EState *estate);
+/*
+ * Carry the count of a cursor from one fetch to the next.  They are called before and after the executor runs, and the
+ * second takes the result of the first.
+ */
+extern int64 htable_budget_resume_query(const EState *estate);
+extern void htable_budget_suspend_query(const EState *estate, int64 rows_before);
 
 /* Raises the error for RC_OVER_BUDGET. */
 extern void htable_budget_raise(const char *table_name);

@@ -894,4 +894,11 @@ compat_disable_pruning_in_rechecks(EState *estate)
  */
 #define COMPAT_WCO_VIEW_CONFLICT_CHECK	((WCOKind) (WCO_RLS_MERGE_DELETE_CHECK + 1))
 
+/* Lets a setting keep its value if the library is loaded in a parallel query.  Old minor releases lack it. */
+#ifdef GUC_ALLOW_IN_PARALLEL
+#define COMPAT_GUC_ALLOW_IN_PARALLEL	GUC_ALLOW_IN_PARALLEL
+#else
+#define COMPAT_GUC_ALLOW_IN_PARALLEL	0
+#endif
+
 #endif							/* HTABLE_COMPAT_H */

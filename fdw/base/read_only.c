@@ -35,7 +35,7 @@ htable_read_only_init(void)
 	bool		has_initial_value = htable_placeholder_has_initial_value(READ_ONLY_SETTING_NAME);
 
 	DefineCustomBoolVariable(READ_ONLY_SETTING_NAME, "Refuses every change to HBase and its storage.", NULL, &read_only,
-							 false, PGC_SUSET, 0, record_value_source, NULL, NULL);
+							 false, PGC_SUSET, COMPAT_GUC_ALLOW_IN_PARALLEL, record_value_source, NULL, NULL);
 	has_lost_initial_value = has_initial_value && !has_taken_initial_value;
 }
 

@@ -10,6 +10,7 @@
  */
 #include "base.h"
 
+#include "access/parallel.h"
 #include "access/xact.h"
 #include "lib/ilist.h"
 #include "miscadmin.h"
@@ -42,19 +43,22 @@ static bool has_taken_initial_value = false;
 static bool
 record_value_source(int *value, void **extra, GucSource source)
 {
-	has_taken_initial_value |= source > PGC_S_DEFAULT && source < PGC_S_INTERACTIVE;
+	has_taken_initial_value |= source > PGC_S_DEFAULT && (source < PGC_S_INTERACTIVE || IsParallelWorker());
 	return true;
 }
 
 void
 htable_budget_init(void)
 {
-	bool		has_initial_value = htable_placeholder_has_initial_value(HTABLE_BUDGET_SETTING_NAME);
+	/* A parallel worker gets only its leader's current value. */
+	const char *of_leader = IsParallelWorker() ? GetConfigOption(HTABLE_BUDGET_SETTING_NAME, true, false) : NULL;
+	bool		has_initial_value = (of_leader != NULL && of_leader[0] != '\0') ||
+		htable_placeholder_has_initial_value(HTABLE_BUDGET_SETTING_NAME);
 
 	DefineCustomIntVariable(HTABLE_BUDGET_SETTING_NAME, "Limits the rows that a statement may make HBase examine.",
-							"-1 means no limit.", &htable_examined_rows_limit, -1, -1, INT_MAX, PGC_SUSET, 0,
-							record_value_source, NULL, NULL);
-	/* Before the library is loaded, a connection option can displace the role's limit, and is then rejected itself. */
+							"-1 means no limit.", &htable_examined_rows_limit, -1, -1, INT_MAX, PGC_SUSET,
+							COMPAT_GUC_ALLOW_IN_PARALLEL, record_value_source, NULL, NULL);
+	/* Before the library is loaded, a client's value can displace the role's limit, and is then rejected itself. */
 	if (has_initial_value && !has_taken_initial_value)
 		(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "0", PGC_SUSET, PGC_S_CLIENT, GUC_ACTION_SAVE, true, ERROR,
 								 false);
@@ -168,29 +172,29 @@ forget_suspended_query(void *query)
 	dlist_delete(&((SuspendedQuery *) query)->link);
 }
 
-void
+int64
 htable_budget_resume_query(const EState *estate)
 {
 	const SuspendedQuery *query = find_suspended_query(estate);
 
-	if (query != NULL)
-		(void) update_account(0, query->rows);
+	return account != NULL ? update_account(0, query != NULL ? query->rows : 0) : 0;
 }
 
 void
-htable_budget_suspend_query(const EState *estate)
+htable_budget_suspend_query(const EState *estate, int64 rows_before)
 {
+	int64		rows = account != NULL ? update_account(0, 0) - rows_before : 0;
 	SuspendedQuery *query;
 
-	if (account == NULL)
+	if (rows <= 0)
 		return;
 	query = find_suspended_query(estate);
 	if (query == NULL)
 	{
-		query = MemoryContextAlloc(estate->es_query_cxt, sizeof(SuspendedQuery));
+		query = MemoryContextAllocZero(estate->es_query_cxt, sizeof(SuspendedQuery));
 		query->estate = estate;
 		htable_at_reset(estate->es_query_cxt, forget_suspended_query, query);
 		dlist_push_head(&suspended_queries, &query->link);
 	}
-	query->rows = update_account(0, 0);
+	query->rows += rows;
 }

@@ -57,8 +57,12 @@
 /* A scan that the option full_scan would end with an error: any other plan is better. */
 #define REFUSED_COST		1.0e10
 
-/* Without statistics, the least share of the rows read that is assumed to pass the other conditions. */
+/*
+ * Without statistics, this share of the rows read is assumed to pass the other conditions, up to a number of rows that
+ * is too large for comparing every pair, but small enough for lookups.
+ */
 #define UNKNOWN_FILTER_SHARE	0.05
+#define UNKNOWN_FILTER_ROWS		25.0
 
 /* A worker's connection and its look-ups, beside the start of its process. */
 #define CONNECTION_COST		(parallel_setup_cost / 2)
@@ -255,8 +259,11 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	rel->rows = rows_of(root, rel, rel->baserestrictinfo, &(Narrowed) {.keys = keys,.part = 1});
 	/* The product of default selectivities soon gives one row, for which joins compare every pair. */
 	if (!info->analyzed && keys == 0 && !htable_reads_one_relation(root))
-		rel->rows = Max(rel->rows,
-						clamp_row_est(UNKNOWN_FILTER_SHARE * htable_cost_rows_read(root, rel, &info->restrictions)));
+	{
+		double		share = UNKNOWN_FILTER_SHARE * htable_cost_rows_read(root, rel, &info->restrictions);
+
+		rel->rows = Max(rel->rows, clamp_row_est(Min(share, UNKNOWN_FILTER_ROWS)));
+	}
 	info->has_rows = true;
 	htable_rowcost_find(root, rel);
 	info->may_skip = true;

@@ -759,7 +759,10 @@ htableIsForeignPathAsyncCapable(ForeignPath *path)
 {
 	HtableRelInfo *info = path->path.parent->fdw_private;
 
-	/* An asynchronous Append always watches the postmaster, which single-user mode lacks. */
-	return IsUnderPostmaster && info->mapping->options->async_capable &&
+	/*
+	 * An asynchronous Append always watches the postmaster, which single-user mode lacks.  It starts all its scans
+	 * before a budget could stop any.
+	 */
+	return IsUnderPostmaster && htable_examined_rows_limit < 0 && info->mapping->options->async_capable &&
 		htable_lookup_of_path(path) == NULL && !info->has_changing_hash;
 }

@@ -95,6 +95,7 @@ static uint16 slots[SERVER_HASH_TABLE_SLOTS];	/* Hash table: each slot is an ind
 static TimestampTz full_until = 0;
 
 PG_FUNCTION_INFO_V1(htable_stat_servers);
+PG_FUNCTION_INFO_V1(htable_stat_servers_1_7);
 PG_FUNCTION_INFO_V1(htable_stat_reset);
 
 /* ---- the memory ---- */
@@ -439,6 +440,13 @@ htable_stat_servers(PG_FUNCTION_ARGS)
 			put_stats_row(rsinfo, &copy[i], server->servername);
 	}
 	return (Datum) 0;
+}
+
+/* SQL function: the same with a last column.  Its own symbol keeps the library of 1.6 from being called for it. */
+Datum
+htable_stat_servers_1_7(PG_FUNCTION_ARGS)
+{
+	return htable_stat_servers(fcinfo);
 }
 
 /* SQL function: resets the statistics of all servers for this database. */

@@ -309,7 +309,7 @@ htable_warn_of_undeclared_cells(Oid relid)
 		check.columns[i].good = 1;
 	htable_progress_begin("searching for undeclared cells");
 	check.table = htable_unplanned_open(htable_unplanned_decoder(mapping, NIL), GetUserId(), "move back",
-										HTABLE_SKIP_RETENTION_CHECK | HTABLE_SKIP_BUDGET);
+										HTABLE_SKIP_RETENTION_CHECK);
 	check.table->read.references = mapping->options->can->has_servers;
 	search_undeclared_cells(&check, mapping->options->can->has_servers);
 	if (check.undeclared.len > 0)

@@ -16,7 +16,23 @@
 #ifndef RC_BUDGET_H
 #define RC_BUDGET_H
 
-#include "readspec.h"
+#include "scanplace.h"
+#include "regionclient/wire/scan_answer.h"
+
+/* The state of a region scan's current scanner, if scanners are replaced. */
+typedef struct rc_budget_scanner
+{
+	bool		is_streaming;	/* it has cut a response short, and will not do so again */
+	bool		is_stuck;		/* it has done so within the row at which it began */
+	bool		reads_one_row;	/* it replaces such a scanner, and reads only that row */
+} rc_budget_scanner;
+
+/* Begins a new scanner's state, and may restrict its message to one row. */
+extern void rc_budget_open_scanner(rc_budget_scanner *scanner, Htable__Wire__Scan *message);
+
+/* Returns whether the scanner is to be replaced after a response.  `in_row` means that a row has come only in part. */
+extern bool rc_budget_replaces_scanner(rc_budget_scanner *scanner, const rc_scanplace *place,
+									   const rc_scan_answer *response, bool has_progress, bool in_row);
 
 /* Reduces the response size and read-ahead of a read to what is left of its budget.  Snapshots have none. */
 extern void rc_budget_fit(rc_readspec *spec, const rc_read *read);

@@ -15,6 +15,9 @@
 #include "readspec.h"
 #include "regionclient/cluster/registry.h"
 
+/* Probes for at most this many rows do not ask for scan metrics, unless they have a budget. */
+#define MAX_ROWS_WITHOUT_METRICS	100
+
 #define MAX_IN_FLIGHT	64
 
 typedef struct probe
@@ -83,6 +86,8 @@ rc_probes_open(rc_client *client, const rc_read *read, int in_flight, rc_probes 
 	new->client = client;
 	rc_budget_fit(&new->spec, read);
 	new->room = in_flight < 1 ? 1 : in_flight > MAX_IN_FLIGHT ? MAX_IN_FLIGHT : in_flight;
+	/* the metrics would double the size of such responses */
+	new->spec.omits_metrics = read->charge == NULL && read->limit > 0 && read->limit <= MAX_ROWS_WITHOUT_METRICS;
 	new->room = rc_budget_scanners(&new->spec, new->room);
 	*probes = new;
 	return RC_OK;

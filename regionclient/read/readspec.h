@@ -42,6 +42,7 @@ typedef struct rc_readspec
 	bool		filter_ranges;	/* lists of ranges may be put into a filter */
 	float	   *key_distances;	/* one for each of `ranges`, or NULL */
 	rc_expected_rows expected;
+	bool		omits_metrics;	/* the returned rows count as the examined ones */
 	bool		jumps;			/* the filter skips far ahead, so the server should not read ahead */
 	bool		(*accept) (void *ctx, const rc_row *row);	/* optional client-side row filter */
 	void	   *accept_ctx;

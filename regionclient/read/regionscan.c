@@ -86,7 +86,7 @@ struct rc_regionscan
 	uint32_t	limit_sent;		/* rows after which the server was to end the scan; 0: none */
 	bool		marked;			/* the last row of the scanner came as one that may go on */
 	bool		quick;			/* the last answer was */
-	bool		is_streaming;	/* with spec->reopens: the scanner will not cut another response short (budget.h) */
+	rc_budget_scanner budget;
 
 	rc_scan_answer parsed;		/* the last answer that came */
 	rc_scanrows rows;
@@ -160,7 +160,8 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 {
 	uint64_t	ask = scan->limited ? rows_to_ask(scan) : scan->rows_wanted;
 
-	request->has_track_scan_metrics = request->track_scan_metrics = true;
+	request->has_track_scan_metrics = true;
+	request->track_scan_metrics = !scan->spec->omits_metrics || needs_check(scan);
 	if (scan->check.held != NULL)
 	{
 		request->has_number_of_rows = true;
@@ -175,7 +176,7 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 		ask = MOST_ROWS;
 	request->has_number_of_rows = true;
 	/* a scanner that is to be replaced only completes its row */
-	request->number_of_rows = !opens && scan->is_streaming ? 1 : (uint32_t) ask;
+	request->number_of_rows = !opens && scan->budget.is_streaming ? 1 : (uint32_t) ask;
 
 	/* reversed scanners end with their answer (take_answer), which must be whole rows then */
 	request->has_client_handles_partials = true;
@@ -186,7 +187,7 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 	request->limit_of_rows = (uint32_t) ask;
 	scan->limit_sent = scan->limited ? (uint32_t) ask : 0;
 	if (scan->rows_wanted < MOST_ROWS / ROWS_GROWTH)
-		scan->rows_wanted *= ROWS_GROWTH;
+		scan->rows_wanted *= scan->spec->sampled_rows > 0 ? 2 : ROWS_GROWTH;
 	if (scan->rows_wanted > 10000)
 		scan->rows_wanted = MOST_ROWS;
 }
@@ -218,6 +219,7 @@ send_open(rc_regionscan *scan, rc_retry *retry)
 	rc_scanmessage_fill(&message, &scan->place, scan->region, &at, is_short(scan));
 	message.scan.has_max_result_size = true;
 	message.scan.max_result_size = rc_min(scan->fetch_bytes, scan->client->config.max_response_size);
+	rc_budget_open_scanner(&scan->budget, &message.scan);
 	fill_request(scan, &request, true);
 	request.region = &region;
 	request.scan = &message.scan;
@@ -230,7 +232,7 @@ send_open(rc_regionscan *scan, rc_retry *retry)
 		scan->reopens = false;
 	}
 	scan->call_opens = true;
-	scan->marked = scan->is_streaming = false;
+	scan->marked = false;
 	scan->next_seq = 0;
 	send(scan, retry, &request);
 }
@@ -288,8 +290,8 @@ static bool
 note_progress(rc_regionscan *scan, rc_retry *retry)
 {
 	const rc_scan_answer *parsed = &scan->parsed;
-	bool		followed = !scan->rows.tail_partial && (parsed->nresults == 0 || scan->spec->reopens) &&
-		rc_scanplace_follow(&scan->place, scan->region, parsed->cursor);
+	bool		followed = !scan->rows.tail_partial && !scan->budget.reads_one_row &&
+		(parsed->nresults == 0 || scan->spec->reopens) && rc_scanplace_follow(&scan->place, scan->region, parsed->cursor);
 	bool		has_progress = followed || parsed->nresults > 0 || !parsed->more_results || !parsed->more_in_region;
 
 	if (has_progress)
@@ -303,13 +305,10 @@ note_progress(rc_regionscan *scan, rc_retry *retry)
 static bool
 needs_new_scanner(rc_regionscan *scan, bool has_progress)
 {
-	const rc_scan_answer *parsed = &scan->parsed;
-
 	if (needs_check(scan))
-		return parsed->nresults > 0 || !scan->scanner_open;
-	/* if all rows are returned, the size of a response bounds them */
-	scan->is_streaming |= scan->spec->reopens && parsed->heartbeat && (!scan->spec->dense || parsed->nresults == 0);
-	return scan->is_streaming && has_progress && !scan->rows.tail_partial;
+		return scan->parsed.nresults > 0 || !scan->scanner_open;
+	return rc_budget_replaces_scanner(&scan->budget, &scan->place, &scan->parsed, has_progress,
+									  scan->rows.tail_partial);
 }
 
 /*
@@ -376,6 +375,13 @@ queue_rows(rc_regionscan *scan, rc_call *call, rc_retry *retry, rc_error *err)
 	}
 	else if (parsed->more_in_region)
 		scan->phase = SCAN_NEXT;
+	else if (scan->budget.reads_one_row)
+	{
+		scan->reopens = true;
+		scan->phase = SCAN_OPEN;
+		if (!rc_scanplace_pass_cursor(&scan->place))
+			return rc_no_memory(err);
+	}
 	else if (!leave_region(scan))
 		return rc_no_memory(err);
 	return RC_OK;
@@ -417,8 +423,10 @@ continue_check(rc_regionscan *scan, rc_reverse_verdict verdict, rc_retry *retry,
 static rc_status
 count_response(rc_regionscan *scan, rc_call *call, rc_error *err)
 {
+	/* the size of the metrics varies with the times in them */
+	call->size -= rc_min(rc_scan_answer_metrics_size(&scan->parsed), call->size);
 	if (!rc_reversecheck_asks_read_point(&scan->check))
-		scan->stats->bytes += call->size - rc_scan_answer_metrics_size(&scan->parsed);
+		scan->stats->bytes += call->size;
 	call->examined = rc_scan_answer_examined(&scan->parsed);
 	scan->stats->examined += call->examined;
 	return rc_budget_charge(scan->spec, call->examined, err);

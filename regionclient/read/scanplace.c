@@ -107,3 +107,9 @@ rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes serve
 		rc_buf_reset(&place->seen);
 	return true;
 }
+
+bool
+rc_scanplace_pass_cursor(rc_scanplace *place)
+{
+	return set_scan_position(place, rc_buf_bytes(&place->seen), false);
+}

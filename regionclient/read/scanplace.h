@@ -43,4 +43,7 @@ extern bool rc_scanplace_leave(rc_scanplace *place, const rc_region *region, boo
 /* Records the cursor of a heartbeat from the region.  Returns false if it shows no progress. */
 extern bool rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes server_cursor);
 
+/* Moves past the row of the last cursor, which has been read.  Returns false if out of memory. */
+extern bool rc_scanplace_pass_cursor(rc_scanplace *place);
+
 #endif							/* RC_SCANPLACE_H */

@@ -27,12 +27,13 @@ SQL
 # htable_move, htable_move_back and htable_split_keys, and changes nothing else of a complete 1.2.
 # Version 1.4 adds the commit journal and an event trigger.  Version 1.5 rewords the comments of functions and views.
 # Version 1.6 adds htable_redo and the objects of indexes.  Version 1.7 adds htable_commit_attempts,
-# htable_stat_servers_1_7, a trigger and a statistics object.
+# htable_stat_servers_1_7, a trigger, a statistics object and a column of htable_stat_servers.
 my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|htable_move(_back)?|htable_split_keys'
 	. '|htable_incomplete_commits|htable_commit_(rows|finish|forget)|htable_set_endpoint|htable_key_ranges'
 	. '|htable_redo|htable_refuse_change|htable_check_index_command|htable_(defined_|unused_)?indexes'
 	. '|htable_commit_attempts|htable_stat_servers_1_7|htable_load_before_(drop|select)';
-my $changed_in_1_3 = qr/htable_keep_|htable_accept_using|^table .*htable_mirror_list$|$added_in_1_3/;
+my $changed_in_1_3 =
+	qr/htable_keep_|htable_accept_using|^table .*htable_mirror_list$|^view .*htable_stat_servers$|$added_in_1_3/;
 
 # Returns the members of the extension with their definitions, comments and privileges, one on each line.
 sub objects

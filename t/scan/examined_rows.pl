@@ -12,8 +12,8 @@ use HTableUtils qw(state_of);
 use List::Util qw(max min sum0);
 use Test::More;
 
-my $ROWS = how_many('HTABLE_TEST_ROWS', 200_000, 1_000_000);
-my $REGIONS = $ROWS < 1_000_000 ? 4 : 8;
+my $ROWS = how_many('HTABLE_TEST_ROWS', 120_000, 1_000_000);
+my $REGIONS = $ROWS < 1_000_000 ? 3 : 8;
 my $BUDGET = 10_000;
 my $SETTING = 'htable_fdw.examined_rows_limit';
 
@@ -27,6 +27,7 @@ my $splits = join "\t", map { key($_ * $ROWS / $REGIONS) } 1 .. $REGIONS - 1;
 $t->htool("create\t$table{big}\td;e\t$splits", "create\t$table{atomic}\td", "create\t$table{wide}\td",
 	"fill\t$table{big}\td\t1000\t0\t$ROWS\tk%07d\tn/1\tc%1000",
 	(map { "fill\t$table{big}\te\t1000\t" . ($_ * 3000) . "\t" . ($_ * 3000 + 2000) . "\tk%07d\tx%7" } 0 .. 9),
+	"put\t$table{big}\t" . key(100) . "\td\tblob\t1000\t" . 'x' x 300_000,
 	"fill\t$table{atomic}\td\t1000\t0\t40000\tk%07d\tn/1\tc%1000", map { "flush\t$_" } @table{qw(big atomic)});
 
 sub declare
@@ -44,13 +45,16 @@ declare('atomic', 'atomic', 'n int, c int', $transaction);
 declare('texts', 'big', 'n text, c text');
 declare('wide', 'wide', 'a text, b text, c text', q{insert_mode 'upsert'});
 $db->do($_) for "LOAD 'htable_fdw'", 'ANALYZE big, two',
+	'CREATE TABLE parts (k text COLLATE "C", n int, c int)',
 	q{CREATE FUNCTION key(int) RETURNS text IMMUTABLE PARALLEL SAFE RETURN 'k' || lpad($1::text, 7, '0')},
 	q{CREATE FUNCTION keys(int, int, int) RETURNS text[] IMMUTABLE
 		RETURN ARRAY(SELECT key(i) FROM generate_series($1, $2, $3) AS i)},
 	q{CREATE FUNCTION part(i int) RETURNS bigint LANGUAGE plpgsql AS
 		'BEGIN RETURN (SELECT count(n) FROM big WHERE k >= key(i * 1000) AND k < key(i * 1000 + 1000)); END'},
-	"CREATE TABLE few AS SELECT key(i * 40) AS k FROM generate_series(1, 4000) AS i",
+	"CREATE TABLE few AS SELECT key(i * 25) AS k FROM generate_series(1, 4000) AS i",
 	"CREATE TABLE many AS SELECT key(i * 3) AS k FROM generate_series(1, 100000) AS i", 'ANALYZE few, many';
+declare("part$_", 'big', 'n int, c int', q{async_capable 'on'}) for 1 .. 16;
+$db->do("ALTER FOREIGN TABLE part$_ INHERIT parts") for 1 .. 16;
 my $has_endpoint = !release_is_before('2.4.5');
 $db->do("SELECT htable_set_endpoint('hbase', '$table{atomic}', 'multirow')") if $has_endpoint;
 
@@ -88,6 +92,22 @@ unlike(explain_text($db, "SELECT n FROM big WHERE $_"), qr/key range/, "$_ is no
 	for q{k LIKE '%77'}, q{k LIKE '_77' AND c = 1}, q{k >= ''};
 is(scan_line(q{SELECT n FROM atomic WHERE k LIKE (SELECT '%77')}, 'ANALYZE'), 'full table',
 	'EXPLAIN ANALYZE shows a full scan that depends on a parameter');
+
+# ---- plans without statistics, and with full_scan ----
+
+declare($_, 'atomic', 'n text, c text') for qw(fresh other);
+declare('guarded', 'atomic', 'n int, c int', q{full_scan 'error'});
+unlike(explain_text($db, q{SELECT FROM fresh a WHERE c = '1' AND n = '1'
+	AND NOT EXISTS (SELECT FROM other b WHERE b.n = a.c AND b.c = '2' AND b.n LIKE '%2')}), qr/Join Filter/,
+	'a join of filtered tables without statistics does not compare every pair');
+is(scan_line(q{SELECT b.n FROM fresh a JOIN other b ON b.k = a.n COLLATE "C" WHERE a.c = '1' AND a.n LIKE '%1'}),
+	'full table', '... and still looks rows up by key');
+sub cost_of { return explain_text($db, $_[0], 'COSTS') =~ /\.\.(\d+)/ ? $1 : undef }
+cmp_ok(cost_of($_), '<', 100_000, "full_scan leaves a normal cost to $_")
+	for 'SELECT n + 1 FROM guarded LIMIT 1', 'SELECT n FROM guarded ORDER BY k DESC LIMIT 50';
+is(state_of($db, $_), '0A000', "full_scan still refuses $_")
+	for 'SELECT n FROM guarded WHERE c = 1 LIMIT 1', 'SELECT n FROM guarded ORDER BY n LIMIT 1';
+$db->do('DROP FOREIGN TABLE fresh, other, guarded');
 
 # ---- the figures ----
 
@@ -137,6 +157,7 @@ my @heavy = (
 	'SELECT * FROM big WHERE c = -1 ORDER BY k DESC LIMIT 1', q{SELECT k FROM big WHERE k LIKE '%x'},
 	q{SELECT count(n) FROM big WHERE k >= 'a'}, 'SELECT n FROM big LIMIT 1000000000', 'SELECT * FROM two WHERE c = -1',
 	'SELECT * FROM two WHERE x = -1 OR c = -1 LIMIT 1', q{SELECT * FROM cells WHERE q = 'none'},
+	q{SELECT * FROM cells WHERE q > 'zz'}, 'SELECT * FROM parts WHERE c = -1',
 	'SELECT k FROM big WHERE at > 1000 - 1 AND c = -1', 'SELECT * FROM atomic WHERE c = -1',
 	'SELECT count(n) FROM big WHERE k = ANY (keys(1, 200000, 2))',
 	q{SELECT count(n) FROM big WHERE k LIKE ANY ('{k00%,k010%,k012%,k014%,k016%,k018%,k020%,k022%,k024%}') AND c = -1},
@@ -154,16 +175,18 @@ my @heavy = (
 		. " OPTIONS (sample_rows '100000')");
 my @light = (
 	'SELECT count(*), sum(n) FROM big WHERE k < key(4999)', 'SELECT count(*) FROM big WHERE k < key(4999) AND c = 7',
-	'SELECT count(*) FROM big WHERE k BETWEEN key(123000) AND key(127900)',
+	"SELECT count(*) FROM big WHERE k BETWEEN key($ROWS / $REGIONS - 2000) AND key($ROWS / $REGIONS + 2900)",
 	'SELECT sum(n) FROM (SELECT n FROM big ORDER BY k LIMIT 4999) AS s',
 	'SELECT sum(n) FROM (SELECT n FROM big WHERE n % 2 = 0 ORDER BY k LIMIT 2490) AS s',
 	'SELECT sum(n) FROM (SELECT n FROM big ORDER BY k DESC LIMIT 4999) AS s',
 	'SELECT n FROM big WHERE c = 900 ORDER BY k LIMIT 5',
 	q{SELECT n FROM texts WHERE c = '100' ORDER BY k DESC LIMIT 5},
 	'SELECT * FROM two WHERE c = 900 ORDER BY k LIMIT 5', 'SELECT * FROM atomic WHERE c = 900 ORDER BY k LIMIT 5',
+	q{SELECT count((SELECT k FROM two WHERE k >= key(i * 100) AND x IS NOT NULL AND c IS NOT NULL ORDER BY k LIMIT 1))
+		FROM generate_series(0, 19) AS i, generate_series(1, 5)},
 	'SELECT EXISTS (SELECT FROM big WHERE n % 5000 = 4900)', 'SELECT min(k), max(k) FROM big',
 	'SELECT sum(n) FROM big WHERE k = ANY (keys(1, 4999, 1))',
-	'SELECT sum(n) FROM big WHERE k = ANY (keys(1, 199900, 40))',
+	'SELECT sum(n) FROM big WHERE k = ANY (keys(1, 119900, 24))',
 	'SELECT sum(n) FROM big WHERE k = ANY (keys(1, 14990, 3))', "$lookups SELECT sum(n) FROM few JOIN big USING (k)",
 	'SELECT count(*) FROM (SELECT FROM big a JOIN two b USING (k) ORDER BY k LIMIT 2000) AS s',
 	"$parallel SELECT sum(n) FROM big WHERE k < key(4999)", 'SELECT sum(part(i)) FROM generate_series(0, 3) AS i',
@@ -204,6 +227,7 @@ for my $sql (
 		'two WHERE x IS NULL AND c = 7', 'two WHERE x = 3 OR c = 7', 'atomic WHERE c IN (1, 2)',
 		'big WHERE at > 999 AND k < key(30000)'),
 	'SELECT count(x) FROM two', q{SELECT count(v) FROM cells WHERE q = 'c'},
+	q{SELECT count(*), sum(length(v)) FROM cells WHERE q > 'm' AND k < key(20000)},
 	q{SELECT n FROM texts WHERE c = '7' ORDER BY k DESC LIMIT 4},
 	q{SELECT n FROM texts WHERE c = '7' ORDER BY k LIMIT 70},
 	map { "SELECT k, length(a), length(b) FROM wide WHERE $_ ORDER BY k" } 'true', q{c = 'c'}, 'b IS NOT NULL')
@@ -247,6 +271,9 @@ is(state_under_budget('DECLARE c CURSOR FOR SELECT n FROM big', ('FETCH 1000 c',
 	'a cursor has one budget for all its fetches');
 is(state_under_budget('DECLARE c CURSOR FOR SELECT n FROM big', ('FETCH 1000 c', $most_of_it) x 4), '',
 	'... which other statements do not use');
+my $around = "DO 'DECLARE c refcursor := ''c''; BEGIN MOVE c; PERFORM part(0), part(1), part(2); MOVE c; END'";
+is(state_under_budget('DECLARE c CURSOR FOR SELECT generate_series(1, 100)', ($around) x 5), '',
+	'... and to which they add nothing');
 
 $db->do("SELECT htable_set_endpoint('hbase', '$table{atomic}', 'aggregate')");
 $db->do($_) for 'ANALYZE atomic', 'PREPARE counted AS SELECT count(*) FROM atomic';
@@ -279,6 +306,22 @@ for my $attempt ([ 'as it is', '', 'SELECT' ], [ 'by SET', '', "SET $SETTING = -
 	is(state_of($limited, $most_of_it), '53400', "a role cannot exceed its limit: $how");
 	is(state_of($limited, $most_of_it), '53400', '... nor in its next statement');
 	is(state_of($limited, "SET $SETTING = -1"), '42501', '... nor set it');
+	$limited->disconnect;
+}
+
+# The library is loaded only within a parallel query.
+$db->do(q{CREATE FUNCTION in_worker(i int) RETURNS bigint PARALLEL SAFE LANGUAGE plpgsql AS
+	'BEGIN RETURN (SELECT count(n) FROM big WHERE k < key(i)); END'});
+my $force = q{SELECT set_config(name, 'on', false) FROM pg_settings WHERE name ~ '_parallel_(mode|query)$'};
+for my $attempt ([ 'in the leader', 'SET max_parallel_workers = 0', 10, '' ], [ 'in a worker', 'SELECT', 10, '' ],
+	[ 'in a worker, after SET', "SET $SETTING = -1", 6000, '53400' ])
+{
+	my ($where, $sql, $rows, $state) = @$attempt;
+	my $limited = $t->connect(user => $role);
+	$limited->do("$force; $sql");
+	is(state_of($limited, "SELECT in_worker($rows)"), $state, "the limit applies if the library is loaded $where");
+	is(state_of($limited, $most_of_it), '53400', '... and later');
+	is($limited->selectrow_array("SHOW $SETTING"), 1000, '... and is unchanged');
 	$limited->disconnect;
 }
 $db->do($_) for "DROP USER MAPPING FOR $role SERVER hbase", "DROP OWNED BY $role", "DROP ROLE $role";
