@@ -348,6 +348,12 @@ extern rc_filter *rc_filter_key_only(const rc_host *host);
 extern rc_filter *rc_filter_family(const rc_host *host, rc_compare op, rc_bytes family);
 extern rc_filter *rc_filter_qualifier(const rc_host *host, rc_compare op, rc_bytes qualifier);
 
+/*
+ * Keeps the cells whose qualifier is one of a few, and may keep those that begin with one.  It seeks past all others,
+ * so the filters after it in a list do not see them.
+ */
+extern rc_filter *rc_filter_qualifier_prefixes(const rc_host *host, const rc_bytes *prefixes, size_t n);
+
 /* Selects each row with the probability `chance`. */
 extern rc_filter *rc_filter_random_rows(const rc_host *host, float chance);
 /* Wraps a result of rc_filter_encode, so that it can be a member of a list. */

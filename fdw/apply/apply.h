@@ -50,6 +50,9 @@ typedef struct HtableRowState
  */
 extern HtableRowState *htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_stats *stats);
 
+/* Sends the first read of htable_look_up_row_states in advance.  The keys must be ascending and distinct. */
+extern void htable_start_lookup_of_row_states(HtableMultiGet *get, rc_scanner_stats *stats);
+
 /* An HtableMultiGet.take callback that ignores the row, for callers that need only timestamps. */
 static inline void
 htable_ignore_cells(void *ctx, int key_index, const rc_row *row)
@@ -175,6 +178,7 @@ typedef struct HtableApply
 
 	bool		saw_change;		/* A lookup after a rejection has found a row changed. */
 	rc_scanner_stats lookups;
+	struct HtableColumnLookup *started;	/* The lookup that htable_apply_start_lookup has sent, or NULL. */
 
 	/* The batch of changes that was passed to htable_apply_start_sending_rows. */
 	List	   *rows;			/* HtableRowChanges, indexed by the numbers of their actions. */
@@ -291,6 +295,35 @@ extern rc_action htable_make_action_for_change(const HtableApply *apply, const H
 /* Returns a sentence on what the change's condition cannot prove on an old region server, or NULL if it is exact. */
 extern const char *htable_describe_untested_condition(const HtableApply *apply, const HtableRowChange *row);
 
+/* ---- apply_lookup.c ---- */
+
+/* The lookup of the columns that changes write or compare. */
+typedef struct HtableColumnLookup
+{
+	HtableMultiGet get;
+	int64		earliest;		/* Least timestamp that the user has given to a cell. */
+	bool		denied;			/* HBase has denied the lookup, which the changes can do without. */
+} HtableColumnLookup;
+
+/* Has the change a condition, or does it remove whatever cells the row has? */
+extern bool htable_change_relies_on_stored_row(const rc_netrow *net);
+extern bool htable_change_compares_values(const rc_netrow *net);
+
+/* Returns the least timestamp that the user has given to a cell, or PG_INT64_MAX. */
+extern int64 htable_earliest_explicit_timestamp(const rc_netrow *net);
+
+/* Does the change write this family, or rely on it? */
+extern bool htable_change_uses_family(const rc_netrow *net, rc_bytes family);
+
+/* Returns a request for the visible cells that these changes concern.  Its callback context is `rows`. */
+extern HtableMultiGet htable_make_get_for_changes(const HtableApply *apply, List *rows);
+
+/* Tells a long lookup the foreign table and the kind of its first change, for the choice between Gets and scans. */
+extern void htable_describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first);
+
+/* Returns a lookup without its callback, and empties the rows' `current` for its results. */
+extern HtableColumnLookup *htable_make_column_lookup(const HtableApply *apply, List *rows);
+
 /* ---- apply_check.c ---- */
 
 /*
@@ -305,11 +338,8 @@ extern const rc_cell *htable_find_version(const rc_row *row, const rc_net_versio
 /* Has `row` a cell that is new since change->state was read, in a column that `net` writes or removes? */
 extern bool htable_row_has_newer_cell(const HtableRowChange *change, const rc_netrow *net, const rc_row *row);
 
-/* Does the change write this family, or rely on it? */
-extern bool htable_change_uses_family(const rc_netrow *net, rc_bytes family);
-
-/* Returns a request for the visible cells that these changes concern.  Its callback context is `rows`. */
-extern HtableMultiGet htable_make_get_for_changes(const HtableApply *apply, List *rows);
+/* May send the lookup that htable_apply_check_conditions of the same rows awaits.  Not for a COMMIT of one change. */
+extern void htable_apply_start_lookup(HtableApply *apply, List *rows);
 
 /*
  * Looks up the states of the rows, and checks their conditions.  Errors: those of htable_apply_raise_conflict, 55000 if

@@ -22,11 +22,8 @@
 /* A change with fewer bytes than this is within all limits of the writer, and needs no size check. */
 #define SIZE_CHECK_MIN_CHANGE_BYTES	(1024 * 1024)
 
-/*
- * Versions per column in the lookup of a large DELETE.  HBase takes longer to skip a few versions than to send
- * their timestamps.
- */
-#define DELETE_LOOKUP_MAX_VERSIONS	4
+/* Maximum number of rows whose lookup is sent before the lookups of other tables have ended. */
+#define MAX_ROWS_OF_EARLY_LOOKUP	100
 
 /* ---- conflicts ---- */
 
@@ -96,191 +93,6 @@ htable_apply_raise_conflict(const HtableApply *apply, const HtableRowChange *row
 			 errdetail("The row with key %s was changed after the transaction had read or written it.",
 					   format_key_for_message(row)),
 			 errhint("The transaction may succeed if it is run again.")));
-}
-
-/* ---- the parts of a row that a change depends on ---- */
-
-/* Has the change a condition, or does it remove whatever cells the row has? */
-static bool
-change_relies_on_stored_row(const rc_netrow *net)
-{
-	for (size_t i = 0; i < net->ncells; i++)
-	{
-		if (net->cells[i].value.data == NULL && net->cells[i].timestamp < 0)
-			return true;
-	}
-	return rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied);
-}
-
-static bool
-change_compares_cell_values(const rc_netrow *net)
-{
-	for (size_t i = 0; i < net->ncompared; i++)
-	{
-		if (net->compared[i].value.data != NULL)
-			return true;
-	}
-	for (size_t i = 0; i < net->nversions; i++)
-	{
-		if (net->versions[i].compared && net->versions[i].seen.data != NULL)
-			return true;
-	}
-	return false;
-}
-
-/* Returns the least timestamp that the user has given to a cell, or PG_INT64_MAX. */
-static int64
-earliest_explicit_timestamp(const rc_netrow *net)
-{
-	int64		earliest = PG_INT64_MAX;
-
-	for (size_t i = 0; i < net->ncells; i++)
-	{
-		if (net->cells[i].timestamp >= 0)
-			earliest = Min(earliest, net->cells[i].timestamp);
-	}
-	return earliest;
-}
-
-/* A set of family names or qualifiers.  If it overflows, `all` is set, and it stands for all names. */
-typedef struct NameSet
-{
-	rc_bytes	names[HTABLE_MAX_GUARDED_COLUMNS];
-	int			n;
-	bool		all;
-} NameSet;
-
-static void
-add_name_to_set(NameSet *set, rc_bytes name)
-{
-	for (int i = 0; i < set->n && !set->all; i++)
-	{
-		if (rc_bytes_equal(set->names[i], name))
-			return;
-	}
-	set->all = set->all || set->n == lengthof(set->names);
-	if (!set->all)
-		set->names[set->n++] = name;
-}
-
-static void
-add_families_to_set(NameSet *set, const rc_net_families *families)
-{
-	set->all = set->all || families->all;
-	for (size_t i = 0; i < families->n; i++)
-		add_name_to_set(set, families->names[i]);
-}
-
-/*
- * Adds the families and qualifiers that a change concerns.  The rest of the row may be large, or hidden from the
- * user.
- */
-static void
-collect_families_and_qualifiers(const rc_netrow *net, NameSet *families, NameSet *qualifiers)
-{
-	qualifiers->all = qualifiers->all || rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied) ||
-		net->nversions > 0;
-	for (size_t i = 0; i < net->ncells; i++)
-	{
-		add_name_to_set(families, net->cells[i].family);
-		add_name_to_set(qualifiers, net->cells[i].qualifier);
-	}
-	for (size_t i = 0; i < net->nversions; i++)
-		add_name_to_set(families, net->versions[i].family);
-	for (size_t i = 0; i < net->ncompared; i++)
-		add_name_to_set(families, net->compared[i].family);
-	for (size_t i = 0; i < net->nexists; i++)
-		add_families_to_set(families, &net->exists[i]);
-	for (size_t i = 0; i < net->nscopes; i++)
-		add_families_to_set(families, &(rc_net_families) {net->scopes[i].family.len == 0, &net->scopes[i].family, 1});
-	add_families_to_set(families, &net->absent);
-	add_families_to_set(families, &net->emptied);
-}
-
-bool
-htable_change_uses_family(const rc_netrow *net, rc_bytes family)
-{
-	NameSet		families = {.n = 0};
-
-	collect_families_and_qualifiers(net, &families, &(NameSet) {.all = true});
-	return rc_netrow_has_family(&(rc_net_families) {families.all, families.names, families.n}, family);
-}
-
-HtableMultiGet
-htable_make_get_for_changes(const HtableApply *apply, List *rows)
-{
-	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
-	NameSet	   *families = palloc0(sizeof(NameSet));
-	NameSet	   *qualifiers = palloc0(sizeof(NameSet));
-	bool		has_versions = false;
-	ListCell   *lc;
-
-	foreach(lc, rows)
-	{
-		const HtableRowChange *row = lfirst(lc);
-
-		keys[foreach_current_index(lc)] = row->key;
-		has_versions |= row->net.nversions > 0;
-		collect_families_and_qualifiers(&row->net, families, qualifiers);
-	}
-	qsort(families->names, families->n, sizeof(rc_bytes), htable_bytes_order);
-	return (HtableMultiGet) {
-		.connection = apply->connection,
-		.table_name = apply->table_name,
-		.families = families->names,
-		.nfamilies = families->all ? 0 : families->n,
-		.qualifiers = qualifiers->names,
-		.nqualifiers = qualifiers->all ? 0 : qualifiers->n,
-		.keys = keys,
-		.nkeys = list_length(rows),
-		.max_versions = has_versions ? RC_ALL_VERSIONS : 1,
-		.cache_blocks = true,
-		.options = &htable_session_options(apply->connection)->tables,
-		.ctx = rows
-	};
-}
-
-/*
- * Returns the families that changes write or compare, if they need the others only to prove that their rows exist, and
- * any cell of these families proves that, too.  Otherwise the result names no family.  The conditions of the listed
- * kinds of changes name a column, so HBase cannot give their puts the timestamp of a cell that was not read.
- */
-static rc_net_families
-families_used_by_changes(const HtableMultiGet *get, List *rows)
-{
-	const rc_net_families none = {.n = 0};
-	NameSet	   *used = palloc0(sizeof(NameSet));
-	ListCell   *lc;
-
-	foreach(lc, rows)
-	{
-		const HtableRowChange *row = lfirst(lc);
-		rc_netrow	net = row->net;
-
-		if (row->refusals > 0 || row->one_cell || net.nscopes > 0 || net.nversions > 0 || net.nexists != 1 ||
-			net.exists->n != (size_t) get->nfamilies || (net.ncompared > 0 && !change_compares_cell_values(&net)))
-			return none;
-		net.nexists = 0;
-		collect_families_and_qualifiers(&net, used, &(NameSet) {.all = true});
-	}
-	qsort(used->names, used->n, sizeof(rc_bytes), htable_bytes_order);
-	return used->n < get->nfamilies ? (rc_net_families) {.names = used->names,.n = used->n} : none;
-}
-
-/* Tells a long lookup the foreign table and the kind of its first change, for the choice between Gets and scans. */
-static void
-describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first)
-{
-	Relation	rel;
-
-	get->expected = first->net.nexists > 0 ? RC_EXPECT_PRESENT :
-		rc_netrow_has_any_family(&first->net.absent) ? RC_EXPECT_ABSENT : RC_EXPECT_UNKNOWN;
-	if (get->nkeys < RC_MIN_KEYS_TO_SCAN || !OidIsValid(first->relid) ||
-		(rel = try_relation_open(first->relid, AccessShareLock)) == NULL)
-		return;
-	if (rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE)
-		get->mapping = htable_mapping_without_domains(rel);
-	relation_close(rel, NoLock);
 }
 
 /* ---- columns ---- */
@@ -369,7 +181,7 @@ htable_change_is_hidden(HtableApply *apply, rc_bytes key, const rc_netrow *net, 
 	get = htable_make_get_for_changes(apply, list_make1(&row));
 	get.raw = get.no_values = true;
 	get.max_versions = RC_ALL_VERSIONS;
-	get.time_from = earliest_explicit_timestamp(net);
+	get.time_from = htable_earliest_explicit_timestamp(net);
 	get.take = add_row_to_history;
 	get.ctx = htable_history_make(false);
 	htable_get_rows_by_key(&get, &apply->lookups);
@@ -419,59 +231,26 @@ store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const 
 			 errhint("%s", hint)));
 }
 
-/*
- * Looks the rows up, and checks the conditions on their columns.  Rows that only put cells are written even if
- * HBase denies their lookup.  A statement's DELETE conflicts with any new cell.
- */
+/* Looks the rows up, and checks the conditions on their columns.  A statement's DELETE conflicts with any new cell. */
 static void
 look_up_and_check_columns(HtableApply *apply, List *rows)
 {
-	HtableMultiGet get = htable_make_get_for_changes(apply, rows);
-	int64		earliest = PG_INT64_MAX;
-	bool		denied = false;
-	bool		needs_old_entries = false;
+	HtableColumnLookup *lookup = apply->started != NULL ? apply->started : htable_make_column_lookup(apply, rows);
 	HtableRowState *states;
 	ListCell   *lc;
 
-	get.raw = get.no_values = true;
-	get.max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_MIN_ROWS_TO_USE_ENDPOINT ?
-		DELETE_LOOKUP_MAX_VERSIONS : 1;
-	get.denied = &denied;
-	get.take = store_current_cells;
-	get.ctx = &(ColumnLookupContext) {apply, rows};
-	foreach(lc, rows)
-	{
-		HtableRowChange *row = lfirst(lc);
-
-		row->current.ncells = 0;
-		needs_old_entries |= htable_change_affects_indexes(apply->indexes, &row->net) &&
-			!rc_netrow_has_any_family(&row->net.absent);
-		earliest = Min(earliest, earliest_explicit_timestamp(&row->net));
-		if (change_compares_cell_values(&row->net) || (row->one_cell && row->net.nexists > 0))
-			get.no_values = false;
-		if (!get.no_values || row->net.ncells > 0)
-			get.max_versions = 1;
-		if (change_relies_on_stored_row(&row->net))
-			get.denied = NULL;
-		if (htable_index_writes_check_row(apply->phoenix, row->key, &row->net, NULL))
-		{
-			get.no_values = false;
-			get.nfamilies = 0;
-		}
-	}
-	describe_rows_of_lookup(&get, linitial(rows));
-	if (get.nfamilies > 1 && htable_enable_projection && get.nkeys > 1)
-		get.used = families_used_by_changes(&get, rows);
-	if (needs_old_entries)
-		htable_indexes_widen_lookup(apply->indexes, &get);
-	states = htable_look_up_row_states(&get, earliest, &apply->lookups);
+	apply->started = NULL;
+	Assert(lookup->get.nkeys == list_length(rows));
+	lookup->get.take = store_current_cells;
+	lookup->get.ctx = &(ColumnLookupContext) {apply, rows};
+	states = htable_look_up_row_states(&lookup->get, lookup->earliest, &apply->lookups);
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 		bool		deletes_as_read = !apply->policy->applies_to_current_row &&
 			rc_netrow_has_any_family(&row->net.emptied);
 
-		row->unguarded |= denied;
+		row->unguarded |= lookup->denied;
 		if (!rc_netrow_conditions_match(&row->net, &row->current) ||
 			(deletes_as_read && !row->unguarded && row_gained_timestamp_since_read(row)))
 			htable_apply_raise_conflict(apply, row);
@@ -616,7 +395,7 @@ look_up_and_check_versions(HtableApply *apply, List *rows)
 	get.raw = true;
 	get.take = check_versions_against_raw_row;
 	get.ctx = &check;
-	describe_rows_of_lookup(&get, linitial(rows));
+	htable_describe_rows_of_lookup(&get, linitial(rows));
 	htable_look_up_row_states(&get, 0, &apply->lookups);
 	for (int i = 0; i < list_length(rows); i++)
 	{
@@ -626,6 +405,12 @@ look_up_and_check_versions(HtableApply *apply, List *rows)
 }
 
 /* ---- before COMMIT sends ---- */
+
+static bool
+change_concerns_columns(const rc_netrow *net)
+{
+	return net->ncells > 0 || htable_change_relies_on_stored_row(net);
+}
 
 static void
 look_up_and_check_conditions(HtableApply *apply, List *rows)
@@ -640,8 +425,7 @@ look_up_and_check_conditions(HtableApply *apply, List *rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if ((change_relies_on_stored_row(&row->net) || row->net.ncells > 0) &&
-			(row->refusals > 0 || !htable_commit_use_saved_state(apply, row)))
+		if (change_concerns_columns(&row->net) && (row->refusals > 0 || !htable_commit_use_saved_state(apply, row)))
 			with_columns = lappend(with_columns, row);
 		/* A statement's DELETE of versions that compares no version relies only on the row's existence. */
 		if (row->net.nversions > 0 && (apply->policy->applies_to_current_row || row->net.nexists == 0))
@@ -677,7 +461,7 @@ flag_rows_limited_to_one_cell_test(const HtableApply *apply, List *rows)
 		HtableRowChange *row = lfirst(lc);
 
 		keys[list_length(may_need_filter)] = row->key;
-		if (rc_netrow_has_writes(&row->net) && (row->net.nexists > 0 || change_compares_cell_values(&row->net)))
+		if (rc_netrow_has_writes(&row->net) && (row->net.nexists > 0 || htable_change_compares_values(&row->net)))
 			may_need_filter = lappend(may_need_filter, row);
 	}
 	filters = htable_servers_can(apply->connection, apply->table_name, RC_CAN_FILTER_CONDITIONS, keys,
@@ -706,10 +490,28 @@ raise_if_change_too_large(const HtableApply *apply, const HtableRowChange *row)
 									 format_key_for_message(row), bytes));
 }
 
+/* Only short lookups begin early, so that the responses that wait in memory are few. */
+void
+htable_apply_start_lookup(HtableApply *apply, List *rows)
+{
+	Assert(htable_pending_change_count() > 1 && apply->policy->check == NULL);
+	if (rows == NIL || list_length(rows) > MAX_ROWS_OF_EARLY_LOOKUP)
+		return;
+	for (int i = 0; i < list_length(rows); i++)
+	{
+		if (!change_concerns_columns(&((HtableRowChange *) list_nth(rows, i))->net))
+			return;
+	}
+	if (apply->exclusive_at == 0)
+		flag_rows_limited_to_one_cell_test(apply, rows);
+	apply->started = htable_make_column_lookup(apply, rows);
+	htable_start_lookup_of_row_states(&apply->started->get, &apply->lookups);
+}
+
 void
 htable_apply_check_conditions(HtableApply *apply, List *rows)
 {
-	if (apply->exclusive_at == 0 || htable_pending_change_count() == 1)
+	if (apply->started == NULL && (apply->exclusive_at == 0 || htable_pending_change_count() == 1))
 		flag_rows_limited_to_one_cell_test(apply, rows);
 	look_up_and_check_conditions(apply, rows);
 	for (int i = 0; i < list_length(rows); i++)
@@ -780,7 +582,7 @@ htable_apply_recheck_refused(HtableApply *apply, List *refused)
 		Assert(row->outcome == HTABLE_ROW_REFUSED);
 		if (++row->refusals == MAX_WRITE_ATTEMPTS_PER_ROW)
 			htable_apply_raise_conflict(apply, row);
-		if (change_compares_cell_values(&row->net) && !row->one_cell)
+		if (htable_change_compares_values(&row->net) && !row->one_cell)
 			comparing = lappend(comparing, row);
 	}
 	/* Read the MOB references before checking the values, so that no reference belongs to a newer value. */

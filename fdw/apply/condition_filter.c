@@ -219,6 +219,30 @@ add_same_timestamp_filter(List *filters, const HtableTimestampGuard *guard, cons
 }
 
 /*
+ * Returns a filter that seeks to the columns that a change writes or compares, and to the witnesses (rc_cell) of its
+ * row's existence.  Returns NULL if the condition may concern other cells, or needs one of them to pass.
+ */
+static rc_filter *
+filter_seeking_to_columns(const rc_netrow *net, const List *witnesses)
+{
+	rc_bytes	names[MIN_COLUMNS_TO_USE_FILTER_TREE];
+	size_t		n = 0;
+	const ListCell *lc;
+
+	if (!htable_enable_projection || net->nexists == 0 || net->nscopes > 0 || net->nversions > 0 ||
+		rc_netrow_has_any_family(&net->emptied) ||
+		net->ncells + net->ncompared + list_length(witnesses) >= lengthof(names))
+		return NULL;
+	for (size_t i = 0; i < net->ncells; i++)
+		names[n++] = net->cells[i].qualifier;
+	for (size_t i = 0; i < net->ncompared; i++)
+		names[n++] = net->compared[i].qualifier;
+	foreach(lc, witnesses)
+		names[n++] = ((const rc_cell *) lfirst(lc))->qualifier;
+	return rc_filter_qualifier_prefixes(host, names, n);
+}
+
+/*
  * Builds the condition for an existing row.  A column that was read proves that the row has a cell in a set of
  * families.  If the statement has kept no such column, the filter drops the other families instead.
  */
@@ -231,6 +255,8 @@ condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *fo
 	int			n = choose_columns_to_compare(net, since, form->guarded, columns);
 	const rc_net_families *unproven = NULL;
 	List	   *filters = guard.filters;
+	List	   *witnesses = NIL;
+	rc_filter  *seeking;
 
 	if (filters == NIL && n == 0 && net->nexists == 1 && form->witness != NULL)
 		return (rc_condition) {
@@ -246,13 +272,21 @@ condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *fo
 		if (row_existence_is_implied(&net->exists[i], net, &guard))
 			continue;
 		witness = find_cell_proving_existence(&net->exists[i], form->stored, since);
-		if (witness != NULL)
-			filters = lappend(filters, rc_filter_column_exists(host, witness->family, witness->qualifier, true));
-		else
+		if (witness == NULL)
+		{
 			unproven = &net->exists[i];
+			continue;
+		}
+		filters = lappend(filters, rc_filter_column_exists(host, witness->family, witness->qualifier, true));
+		witnesses = lappend(witnesses, (void *) witness);
 	}
-	if (filters == NIL && unproven == NULL && n > 0)
+	if (filters == NIL && unproven == NULL && n == 1)
 		return htable_condition_on_column_values(columns, n);
+	seeking = unproven == NULL ? filter_seeking_to_columns(net, witnesses) : NULL;
+	if (filters == NIL && unproven == NULL && n > 1)
+		return condition_from_all_filters(add_column_filters(seeking != NULL ? list_make1(seeking) : NIL, columns, n));
+	if (seeking != NULL)
+		filters = lcons(seeking, filters);
 	filters = lappend(add_column_filters(filters, columns, n), rc_filter_columns_after(host, 0));
 	if (form->copies_time && unproven == NULL && n < MIN_COLUMNS_TO_USE_FILTER_TREE)
 		filters = add_same_timestamp_filter(filters, &guard, columns, n);

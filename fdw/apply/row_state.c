@@ -27,6 +27,7 @@ typedef struct RowStateLookup
 
 	/* The read in progress. */
 	const List *key_indexes;	/* Indexes in get->keys of the keys to read, sorted by key. */
+	HtableFetch *started;		/* The first read, if it has been sent in advance. */
 	int		   *first;			/* For each distinct key, its first index in `key_indexes`. */
 	void		(*on_row) (struct RowStateLookup *lookup, int key_index, const rc_row *row);
 } RowStateLookup;
@@ -182,6 +183,8 @@ read_rows_of_keys(RowStateLookup *lookup, const List *key_indexes, bool raw, int
 	get.no_values = get.no_values || on_row == store_newest_timestamps;
 	get.take = pass_row_to_all_equal_keys;
 	get.ctx = lookup;
+	get.started = lookup->started;
+	lookup->started = NULL;
 	htable_get_rows_by_key(&get, lookup->stats);
 }
 
@@ -224,10 +227,29 @@ look_up_used_families(RowStateLookup *lookup, const List *key_indexes)
 	return missing;
 }
 
+static bool
+reads_used_families_first(const HtableMultiGet *get)
+{
+	return get->used.n > 0 && (get->nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES || get->expected == RC_EXPECT_PRESENT);
+}
+
+void
+htable_start_lookup_of_row_states(HtableMultiGet *get, rc_scanner_stats *stats)
+{
+	HtableMultiGet first = *get;
+
+	if (reads_used_families_first(get))
+	{
+		first.families = get->used.names;
+		first.nfamilies = (int) get->used.n;
+	}
+	get->started = htable_start_get_of_rows(&first, stats);
+}
+
 HtableRowState *
 htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_stats *stats)
 {
-	RowStateLookup lookup = {get, earliest, stats};
+	RowStateLookup lookup = {get, earliest, stats,.started = get->started};
 	List	   *key_indexes = NIL;
 
 	if (get->nkeys == 0)
@@ -239,7 +261,7 @@ htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_
 		key_indexes = lappend_int(key_indexes, i);
 	}
 	qsort_arg(list_head(key_indexes), get->nkeys, sizeof(ListCell), compare_indexes_by_row_key, (void *) get->keys);
-	if (get->used.n > 0 && (get->nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES || get->expected == RC_EXPECT_PRESENT))
+	if (reads_used_families_first(get))
 		key_indexes = look_up_used_families(&lookup, key_indexes);
 	look_up_keys(&lookup, key_indexes);
 	for (int i = 0; i < get->nkeys && get->denied != NULL; i++)

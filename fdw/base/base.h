@@ -349,6 +349,8 @@ extern bool htable_enable_overwrite;
 extern bool htable_enable_deferred_unique_check;
 extern bool htable_enable_early_lock;
 extern bool htable_enable_recheck;
+extern bool htable_enable_recent_rows;
+extern bool htable_enable_commit_overlap;
 extern bool htable_consistent_reads;
 extern bool htable_enable_single_row_commit;
 extern bool htable_enable_exclusive;

@@ -32,6 +32,8 @@ bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
 bool		htable_enable_early_lock = true;
 bool		htable_enable_recheck = true;
+bool		htable_enable_recent_rows = true;
+bool		htable_enable_commit_overlap = true;
 bool		htable_consistent_reads = false;
 bool		htable_enable_single_row_commit = true;
 bool		htable_enable_exclusive = true;
@@ -166,6 +168,11 @@ htable_settings_init(void)
 	define_enable_guc("htable_fdw.enable_early_lock",
 					  "Locks the keys that SELECT ... FOR UPDATE names before their rows are read.",
 					  &htable_enable_early_lock);
+	define_enable_guc("htable_fdw.enable_commit_overlap",
+					  "Lets COMMIT look up and probe all its tables at once.", &htable_enable_commit_overlap);
+	define_enable_guc("htable_fdw.enable_recent_rows",
+					  "Reads a row only once if a time range has found all the columns that a query needs.",
+					  &htable_enable_recent_rows);
 	define_enable_guc("htable_fdw.enable_recheck",
 					  "Lets UPDATE and DELETE continue with rows that another session has changed.",
 					  &htable_enable_recheck);

@@ -13,17 +13,11 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/*
- * Rows per batch of COMMIT.  A transaction with fewer keeps them in memory for locking, checking and writing; a larger
- * one rereads them for each step.
- */
-#define COMMIT_BATCH_MAX_ROWS	10000
-
 /* Rows per batch in the locking step of a large COMMIT; few enough to stay in the processor's cache. */
 #define LOCKING_BATCH_MAX_ROWS	200
 
-/* Memory limit for a batch of rows and their lookup results, besides the buffered changes. */
-#define COMMIT_BATCH_MAX_BYTES	(24 * 1024 * 1024)
+/* Memory that the buffered changes leave free for a batch of rows and their lookup results. */
+#define COMMIT_BATCH_HEADROOM	(24 * 1024 * 1024)
 
 /* Buffer size for the looked-up row states, beyond which they are written to a temporary file. */
 #define ROW_STATES_BUFFER_BYTES	(4 * 1024 * 1024)
@@ -58,7 +52,9 @@ typedef struct HtableCommit
 	bool		uses_redo;		/* The rows are sent after the local commit. */
 	bool		changes_entries;	/* Some row needs new entries in an own index, or has old ones. */
 	bool		cannot_probe;	/* Only the writes will show whether HBase permits them. */
-	int			max_rows;		/* Maximum number of rows in a batch. */
+	int			locking_rows;	/* Rows per batch during the locking step; 0 afterwards. */
+	HtableBatchPlan plan;		/* The batches of the other steps.  Without a context, it is not given the rows. */
+	StringInfoData last_key;	/* Holds `from` while the batch's memory is reset. */
 	HtablePending *pending;		/* Table in which the next batch begins; NULL after the last batch. */
 	rc_bytes	from;			/* Key after which the next batch begins; empty at the start of a table. */
 	int64		nrows;			/* Number of rows in all batches so far. */
@@ -167,6 +163,8 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 		if (htable_pending_total_rows() > 1 || htable_xact_changed_local_tables())
 			commit->cannot_probe |= !htable_can_probe_upsert(part->apply, row);
 	}
+	if (commit->locking_rows > 0 && commit->plan.context != NULL)
+		htable_batch_plan_add(&commit->plan, commit->pending, part->apply, row);
 	commit->nrows++;
 }
 
@@ -182,6 +180,8 @@ rewind_to_first_batch(Commit *commit)
 static bool
 read_next_batch_of_changes(Commit *commit)
 {
+	int			size = commit->locking_rows > 0 ? commit->locking_rows :
+		htable_batch_plan_size(&commit->plan, commit->nrows);
 	int			n = 0;
 	ListCell   *lc;
 
@@ -189,13 +189,14 @@ read_next_batch_of_changes(Commit *commit)
 		((CommitPart *) lfirst(lc))->rows = ((CommitPart *) lfirst(lc))->writes = NIL;
 	if (commit->pending == NULL)
 		return false;
-	MemoryContextSwitchTo(commit->context);
-	commit->from = htable_bytes_copy(commit->from);
+	resetStringInfo(&commit->last_key);
+	appendBinaryStringInfo(&commit->last_key, (const char *) commit->from.data, (int) commit->from.len);
+	commit->from.data = (const uint8_t *) commit->last_key.data;
 	MemoryContextReset(commit->batch_context);
 	MemoryContextSwitchTo(commit->batch_context);
-	while (commit->pending != NULL && n < commit->max_rows)
+	while (commit->pending != NULL && n < size)
 	{
-		int			max_rows = commit->max_rows - n;
+		int			max_rows = size - n;
 		HtableVisibleChange *seen = palloc(sizeof(HtableVisibleChange) * max_rows);
 		int			found = htable_pending_read_in_key_order(commit->pending, commit->from, commit->from.len == 0,
 															 HTABLE_NEWEST, max_rows, seen);
@@ -294,14 +295,14 @@ lock_all_changed_rows(Commit *commit)
 }
 
 /*
- * Chooses the batch size, and reads the first batch for the lookup.  Only the locking step has an exact row count,
+ * Reads the first batch for the lookup, which may prove to be the only one.  Only the locking step has exact counts,
  * since the buffer also counts rolled-back rows.
  */
 static void
 size_and_read_first_batch(Commit *commit)
 {
-	commit->single_batch = commit->nrows < COMMIT_BATCH_MAX_ROWS;
-	commit->max_rows = COMMIT_BATCH_MAX_ROWS;
+	commit->single_batch = commit->nrows < htable_batch_plan_size(&commit->plan, 0);
+	commit->locking_rows = 0;
 	rewind_to_first_batch(commit);
 	(void) read_next_batch_of_changes(commit);
 }
@@ -520,8 +521,12 @@ send_entries_of_batch(const CommitPart *part)
 static void
 check_conditions_of_batch(Commit *commit)
 {
+	bool		overlaps = htable_enable_commit_overlap && list_length(commit->parts) > 1;
+	List	   *probes = NIL;
 	ListCell   *lc;
 
+	foreach(lc, overlaps ? commit->parts : NIL)
+		htable_apply_start_lookup(((CommitPart *) lfirst(lc))->apply, ((CommitPart *) lfirst(lc))->rows);
 	foreach(lc, commit->parts)
 	{
 		CommitPart *part = lfirst(lc);
@@ -534,18 +539,20 @@ check_conditions_of_batch(Commit *commit)
 			send_entries_of_batch(part);
 		if (commit->uses_redo)
 		{
-			htable_redo_add(part->apply, part->writer, part->writes);
+			probes = htable_add_probes_of_kinds(probes, part->apply,
+												htable_redo_add(part->apply, part->writer, part->writes));
 			htable_commit_report_add(part->apply, part->rows, false);
 			continue;
 		}
 		if (part->writes != NIL && commit->first_writer == NULL)
 			commit->first_writer = part;
 		if (part->writes != NIL)
-			htable_probe_table_is_writable(part->apply, part->writes,
-										   part != commit->first_writer || commit->first_item > 0);
+			probes = htable_add_probes_of_table(probes, part->apply, part->writes,
+												part != commit->first_writer || commit->first_item > 0);
 		if (commit->states != NULL)
 			htable_row_states_write_to_file(commit->states, part->writes);
 	}
+	htable_run_probes(probes);
 }
 
 static void
@@ -646,11 +653,16 @@ htable_commit_begin_and_lock_rows(void)
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
 	Commit	   *commit = MemoryContextAllocZero(context, sizeof(Commit));
 	int64		count = htable_pending_total_rows();
+	Size		largest;
 
 	commit->context = context;
-	commit->single_batch = count < COMMIT_BATCH_MAX_ROWS;
-	htable_pending_make_read_only(commit->single_batch ? 0 : COMMIT_BATCH_MAX_BYTES);
-	commit->max_rows = commit->single_batch ? (int) count + 1 : LOCKING_BATCH_MAX_ROWS;
+	commit->plan.context = htable_pending_bytes(&largest) > HTABLE_MAX_JOURNAL_ENTRY_BYTES ? context : NULL;
+	commit->single_batch = count < HTABLE_COMMIT_BATCH_ROWS && commit->plan.context == NULL;
+	htable_pending_make_read_only(commit->single_batch ? 0 : COMMIT_BATCH_HEADROOM);
+	commit->locking_rows = commit->single_batch ? (int) count + 1 :
+		(int) Min(LOCKING_BATCH_MAX_ROWS, 1 + HTABLE_COMMIT_BATCH_BYTES / (largest + 1));
+	MemoryContextSwitchTo(context);
+	initStringInfo(&commit->last_key);
 	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_SMALL_BLOCK_SIZES);
 	/* Attach to the stamps while an error still leaves HBase unchanged. */
 	(void) htable_write_clock();

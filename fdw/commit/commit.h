@@ -33,6 +33,38 @@ extern void htable_commit_write_to_hbase(HtableCommit *commit);
 /* Takes the place of htable_commit_write_to_hbase if the rows are sent after the local commit. */
 extern void htable_commit_leave_to_redo(HtableCommit *commit);
 
+/* ---- commit_batches.c ---- */
+
+/*
+ * Rows per batch of COMMIT.  A transaction with fewer keeps them in memory for locking, checking and writing, unless
+ * they are too large for the journal; a larger one rereads them for each step.
+ */
+#define HTABLE_COMMIT_BATCH_ROWS	10000
+
+/* Bytes of changes after which a batch ends as soon as it may. */
+#define HTABLE_COMMIT_BATCH_BYTES	(8 * 1024 * 1024)
+
+/* The batches of a COMMIT whose changes may be too large for the journal. */
+typedef struct HtableBatchPlan
+{
+	MemoryContext context;
+	List	   *ends;			/* The numbers of the rows after which a batch ends because of its bytes (int64 *). */
+	int64		nrows;
+	int64		total_bytes;
+	int64		batch_bytes;	/* Bytes of the last batch so far. */
+
+	const HtablePending *filled_by;	/* Table of the row that has filled the last batch; NULL if it is not full. */
+	rc_bytes	region_end;		/* End key of that row's region. */
+	int64		spare_bytes;	/* Bytes that further rows of that region may write in the batch. */
+} HtableBatchPlan;
+
+/* Adds the next row, in the order of tables and keys. */
+extern void htable_batch_plan_add(HtableBatchPlan *plan, const HtablePending *table, const HtableApply *apply,
+								  const HtableRowChange *row);
+
+/* Returns the number of rows in the batch that begins after so many rows, unless the rows end sooner. */
+extern int	htable_batch_plan_size(const HtableBatchPlan *plan, int64 rows_before);
+
 /* ---- commit_hold.c ---- */
 
 /* Holds interrupts and disables timeouts before COMMIT sends its first row.  First raises a pending cancel. */
@@ -52,8 +84,8 @@ extern void htable_commit_resume_interrupts(bool committed);
 /* Makes the running COMMIT of so many rows use htable_redo.  Returns false if the database cannot. */
 extern bool htable_redo_begin(int64 rows, bool is_small);
 
-/* Stores looked-up changes of one table, in key order.  Raises the error with which HBase would refuse them. */
-extern void htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows);
+/* Stores looked-up changes of one table, in key order.  Returns their kinds, for the probes. */
+extern List *htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows);
 
 /* Completes the entry, and prepares all that sending needs. */
 extern void htable_redo_before_commit(void);
@@ -115,13 +147,16 @@ extern void htable_local_changes_reset(void);
 
 /* ---- write_probe.c ---- */
 
-/* Raises HBase's error if it refuses to write these rows.  With follows_writes, COMMIT writes other rows first. */
-extern void htable_probe_table_is_writable(const HtableApply *apply, const List *rows, bool follows_writes);
+/* Adds the probes that these rows need to a list.  With follows_writes, COMMIT writes other rows first. */
+extern List *htable_add_probes_of_table(List *probes, const HtableApply *apply, const List *rows, bool follows_writes);
 
-/* Collect in `context` the kinds of writes that actions have, and raise HBase's error if it refuses one of them. */
+/* Collect in `context` the kinds of writes that actions have, and add their probes to a list. */
 extern List *htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_action *action,
 										 MemoryContext context);
-extern void htable_probe_kinds_of_writes(const HtableApply *apply, const List *kinds);
+extern List *htable_add_probes_of_kinds(List *probes, const HtableApply *apply, const List *kinds);
+
+/* Sends the probes together, and raises the error with which HBase refuses one. */
+extern void htable_run_probes(const List *probes);
 
 /* Returns false if the HBase user may not read, so that no probe can tell whether they may write this row. */
 extern bool htable_can_probe_upsert(const HtableApply *apply, const HtableRowChange *row);

@@ -19,7 +19,7 @@
 #define ITEM_BYTES		RC_MUTATE_ROWS_CALL_MAX_BYTES
 
 /* A COMMIT whose rows are all in memory needs no temporary file up to this size, as with the journal. */
-#define SMALL_COMMIT_BYTES	(64 * 1024 * 1024)
+#define SMALL_COMMIT_BYTES	HTABLE_MAX_JOURNAL_ENTRY_BYTES
 
 /* Where an item is, and where it goes. */
 typedef struct StoredItem
@@ -132,7 +132,7 @@ append_action(const HtableApply *apply, const HtableRowChange *row, rc_action *a
 	appendBinaryStringInfoNT(actions, (const char *) packed.data, (int) packed.len);
 }
 
-void
+List *
 htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows)
 {
 	rc_journal_item item = htable_journal_item_template(apply->connection, htable_session_server(apply->connection),
@@ -164,7 +164,7 @@ htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List
 	}
 	MemoryContextSwitchTo(caller);
 	pfree(actions->data);
-	htable_probe_kinds_of_writes(apply, kinds);
+	return kinds;
 }
 
 void

@@ -13,27 +13,6 @@
 /* Time limit for the master to describe the table's families. */
 #define DESCRIBE_FAMILIES_TIMEOUT_MS	1000
 
-/* Has a family NEW_VERSION_BEHAVIOR?  A delete marker then hides only earlier writes, and so not a late duplicate. */
-static bool
-has_new_version_behavior(HtableConnection *connection, const char *table_name)
-{
-	rc_error	ignored;
-	const HtableFamilies *known = htable_families_learn(connection, table_name, DESCRIBE_FAMILIES_TIMEOUT_MS, &ignored);
-
-	for (int i = 0; known != NULL && i < known->n; i++)
-	{
-		for (size_t j = 0; j < known->families[i].nattributes; j++)
-		{
-			const rc_attribute *attribute = &known->families[i].attributes[j];
-
-			if (rc_bytes_equal(attribute->name, htable_text_bytes("NEW_VERSION_BEHAVIOR")) &&
-				pg_strcasecmp(pnstrdup((const char *) attribute->value.data, attribute->value.len), "true") == 0)
-				return true;
-		}
-	}
-	return false;
-}
-
 /*
  * Does the transaction also write this table name through another server, or in bulk?  Both lookups would precede
  * both writes, so neither write would notice the other.
@@ -71,8 +50,12 @@ htable_why_cannot_write_exclusively(HtableConnection *connection, const char *ta
 		return "The transaction also writes an HBase table of this name through another foreign server, or in bulk.";
 	if (may_be_of_phoenix && htable_phoenix_definition(connection, table_name, NULL) != NULL)
 		return "Phoenix has the table, and its indexes replace timestamps.";
-	/* Skip the RPCs to the master for a single row: a conditional write would not stop its delayed INSERT either. */
-	if (has_several_rows && has_new_version_behavior(connection, table_name))
+
+	/*
+	 * With NEW_VERSION_BEHAVIOR, a delete marker hides only earlier writes, and so not a late duplicate.  Skip the RPCs
+	 * to the master for a single row: a conditional write would not stop its delayed INSERT either.
+	 */
+	if (has_several_rows && htable_has_new_version_behavior(connection, table_name, DESCRIBE_FAMILIES_TIMEOUT_MS))
 		return "A column family has NEW_VERSION_BEHAVIOR, which depends on the order of writes.";
 	return NULL;
 }

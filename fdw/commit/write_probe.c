@@ -13,6 +13,9 @@
 /* Size of a value that no setting of hbase.server.keyvalue.maxsize is expected to refuse. */
 #define SMALL_VALUE_BYTES	1024
 
+/* Maximum number of probes that are sent together.  Each has a writer, and a value as large as a real one. */
+#define MAX_PROBES_IN_FLIGHT	16
+
 /* The Puts or the Deletes of a column family. */
 typedef struct KindOfWrite
 {
@@ -21,28 +24,57 @@ typedef struct KindOfWrite
 	int64		latest;			/* The latest timestamp of such cells. */
 } KindOfWrite;
 
+/* The test of a kind of write. */
+typedef struct WriteProbe
+{
+	const HtableApply *apply;
+	KindOfWrite kind;
+	char	   *acceptance;		/* The name under which all sessions learn of a success, or NULL. */
+	bool		must_prove;		/* A denial is an error even if it may concern only the probe's read. */
+	HtableProbe *sent;
+} WriteProbe;
+
+static void
+send_probe(WriteProbe *probe)
+{
+	const rc_cell *cell = &probe->kind.cell;
+
+	if (probe->sent != NULL)
+		htable_advance_probe(probe->sent);
+	else
+		probe->sent = htable_start_write_probe(probe->apply->connection, probe->apply->table_name, probe->kind.row->key,
+											   (rc_column) {cell->family, cell->qualifier}, cell->type == RC_CELL_PUT,
+											   cell->value.len);
+}
+
 /*
  * Raises HBase's error if it refuses this kind of write.  The probe also needs the permission to read the column, which
  * an upsert does not; so if a read is denied too, it proves nothing, and returns false unless `must_prove` is set.
  */
 static bool
-probe_write_of_cell(const HtableApply *apply, const HtableRowChange *row, const rc_cell *cell, bool must_prove)
+finish_probe(WriteProbe *probe)
 {
-	rc_column	column = {cell->family, cell->qualifier};
+	const HtableApply *apply = probe->apply;
+	rc_column	column = {probe->kind.cell.family, probe->kind.cell.qualifier};
 	HtableMultiGet get;
 	bool		denied = false;
 	rc_error	why;
 
-	if (!htable_probe_if_write_is_refused(apply->connection, apply->table_name, row->key, column,
-										  cell->type == RC_CELL_PUT, cell->value.len, &why))
+	send_probe(probe);
+	(void) htable_await_probe(probe->sent, &why);
+	if (why.status == RC_OK)
+	{
+		if (probe->acceptance != NULL)
+			htable_record_acceptance(apply->table_name, htable_text_bytes(probe->acceptance));
 		return true;
-	get = htable_make_get_for_changes(apply, list_make1((void *) row));
+	}
+	get = htable_make_get_for_changes(apply, list_make1((void *) probe->kind.row));
 	get.columns = &column;
 	get.ncolumns = 1;
 	get.denied = &denied;
 	get.take = htable_ignore_cells;
 	htable_get_rows_by_key(&get, NULL);
-	if (denied && !must_prove)
+	if (denied && !probe->must_prove)
 		return false;
 	htable_table_event_record(apply->table_name, HTABLE_EVENT_REFUSAL);
 	htable_raise(apply->connection, apply->table_name, &why);
@@ -90,37 +122,41 @@ htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_ac
 	return kinds;
 }
 
-static bool
-probe_unless_just_accepted(const HtableApply *apply, const KindOfWrite *kind, bool must_prove)
+/* Returns NULL if HBase has just accepted this kind of write. */
+static WriteProbe *
+make_probe_unless_just_accepted(const HtableApply *apply, const KindOfWrite *kind, bool must_prove)
 {
 	const rc_cell *cell = &kind->cell;
 	char	   *name = psprintf("%u %s %d %zu %.*s", htable_session_server(apply->connection),
 								htable_session_user(apply->connection), cell->type == RC_CELL_PUT,
 								Max(cell->value.len, SMALL_VALUE_BYTES), (int) cell->family.len, cell->family.data);
+	WriteProbe *probe;
 
 	if (htable_acceptance_is_recent(apply->table_name, htable_text_bytes(name)) &&
 		!htable_table_event_is_recent(apply->table_name, HTABLE_EVENT_REFUSAL))
-		return true;
-	if (!probe_write_of_cell(apply, kind->row, cell, must_prove))
-		return false;
-	htable_record_acceptance(apply->table_name, htable_text_bytes(name));
-	return true;
+		return NULL;
+	probe = palloc_object(WriteProbe);
+	*probe = (WriteProbe) {apply, *kind, name, must_prove};
+	return probe;
 }
 
-void
-htable_probe_kinds_of_writes(const HtableApply *apply, const List *kinds)
+List *
+htable_add_probes_of_kinds(List *probes, const HtableApply *apply, const List *kinds)
 {
 	const ListCell *lc;
 
 	foreach(lc, kinds)
 	{
 		const KindOfWrite *kind = lfirst(lc);
+		WriteProbe *probe = make_probe_unless_just_accepted(apply, kind, true);
 
-		(void) probe_unless_just_accepted(apply, kind, true);
+		if (probe != NULL)
+			probes = lappend(probes, probe);
 		if (kind->cell.type == RC_CELL_PUT && kind->latest > htable_instant_now() + RC_MAX_CLOCK_SKEW_MS)
 			htable_probe_timestamp(apply->connection, apply->table_name, kind->row->key,
 								   (rc_column) {kind->cell.family, kind->cell.qualifier}, kind->latest);
 	}
+	return probes;
 }
 
 bool
@@ -130,17 +166,18 @@ htable_can_probe_upsert(const HtableApply *apply, const HtableRowChange *row)
 	{
 		const rc_net_cell *cell = &row->net.cells[i];
 		KindOfWrite kind = {row, {.family = cell->family,.qualifier = cell->qualifier,.type = RC_CELL_PUT}};
+		WriteProbe *probe;
 
 		if ((i == 0 || !rc_bytes_equal(cell->family, cell[-1].family)) &&
-			!probe_unless_just_accepted(apply, &kind, false))
+			(probe = make_probe_unless_just_accepted(apply, &kind, false)) != NULL && !finish_probe(probe))
 			return false;
 	}
 	return true;
 }
 
-/* Probes up to max_probes kinds of writes, without their values. */
-static void
-probe_kinds_of_writes(const HtableApply *apply, const List *rows, int max_probes)
+/* Adds probes for up to max_probes kinds of writes, without their values. */
+static List *
+add_probes_of_rows(List *probes, const HtableApply *apply, const List *rows, int max_probes)
 {
 	List	   *kinds = NIL;
 
@@ -152,25 +189,40 @@ probe_kinds_of_writes(const HtableApply *apply, const List *rows, int max_probes
 	}
 	for (int i = 0; i < Min(list_length(kinds), max_probes); i++)
 	{
-		KindOfWrite *kind = list_nth(kinds, i);
+		WriteProbe *probe = palloc_object(WriteProbe);
 
-		kind->cell.value.len = 0;
-		probe_write_of_cell(apply, kind->row, &kind->cell, false);
+		*probe = (WriteProbe) {apply, *(KindOfWrite *) list_nth(kinds, i)};
+		probe->kind.cell.value.len = 0;
+		probes = lappend(probes, probe);
 	}
+	return probes;
 }
 
-void
-htable_probe_table_is_writable(const HtableApply *apply, const List *rows, bool follows_writes)
+List *
+htable_add_probes_of_table(List *probes, const HtableApply *apply, const List *rows, bool follows_writes)
 {
 	bool		ignored;
 
 	if (htable_table_event_is_recent(apply->table_name, HTABLE_EVENT_REFUSAL) &&
 		(follows_writes || htable_pending_total_rows() > 1))
-		probe_kinds_of_writes(apply, rows, INT_MAX);
-	else if (follows_writes &&
-			 !htable_endpoint_is_known(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, &ignored))
+		return add_probes_of_rows(probes, apply, rows, INT_MAX);
+	if (follows_writes &&
+		!htable_endpoint_is_known(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, &ignored))
+		return add_probes_of_rows(probes, apply, rows, 1);
+	return probes;
+}
+
+void
+htable_run_probes(const List *probes)
+{
+	for (int i = 0; i < list_length(probes); i++)
 	{
-		probe_kinds_of_writes(apply, rows, 1);
-		htable_endpoint_learn(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, true);
+		WriteProbe *probe = list_nth(probes, i);
+
+		for (int j = i; j < Min(list_length(probes), i + MAX_PROBES_IN_FLIGHT) && htable_enable_commit_overlap; j++)
+			send_probe(list_nth(probes, j));
+		(void) finish_probe(probe);
+		if (!probe->must_prove)
+			htable_endpoint_learn(probe->apply->connection, probe->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 	}
 }

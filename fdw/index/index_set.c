@@ -120,7 +120,7 @@ htable_indexes_widen_lookup(const HtableIndexSet *set, HtableMultiGet *get)
 		get->but_values_of = lappend(get->but_values_of, &column->qualifier);
 		get->max_versions = 1;
 		/* The filter costs more than small values do, and large ones usually have a family of their own. */
-		get->no_values &= get->nfamilies != 1;
+		get->no_values &= get->nfamilies != 1 || htable_has_row_hint(set->table->relid, HTABLE_HINT_LARGE_VALUES);
 	}
 }
 

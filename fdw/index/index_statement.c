@@ -49,7 +49,8 @@ htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *tabl
 	if (mode != HTABLE_WRITE_TRANSACTION)
 		htable_refuse_bypass_of_indexes(table->relid, "Only write mode \"transaction\" maintains indexes.",
 										"Use that mode, or load the rows first and create the indexes afterwards.");
-	refuse_expiring_cells(connection, table);
+	if (htable_table_may_have_ttl(connection, table->table_name))
+		refuse_expiring_cells(connection, table);
 	htable_check_read_permissions(connection, table, true);
 	return htable_index_set_open(connection, table, table->own_indexes);
 }

@@ -100,7 +100,8 @@ sort_entries(IndexBuild *build)
 	decoder->as_of.time_to = PG_INT64_MAX;
 	scan = htable_unplanned_open(decoder, build->userid, "index", 0);
 	htable_indexes_widen_lookup(set, &get);
-	scan->read.filter = get.no_values ? htable_value_stripping_filter(get.but_values_of) : (rc_bytes) {0};
+	scan->read.filter = get.no_values ?
+		htable_value_stripping_filter(get.but_values_of, htable_session_host(scan->connection)) : (rc_bytes) {0};
 	scan->read.any_order = scan->read.whole = true;
 	build->sort = tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid,
 										false, maintenance_work_mem, NULL, TUPLESORT_RANDOMACCESS);

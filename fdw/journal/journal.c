@@ -16,9 +16,6 @@
 #include "storage/pmsignal.h"
 #include "utils/memutils.h"
 
-/* Maximum size of an entry with rows, which is built in memory.  Larger transactions are recorded as key ranges. */
-#define MAX_JOURNAL_ENTRY_BYTES	(64 * 1024 * 1024)
-
 /* The entry of this transaction, in TopTransactionContext. */
 static struct
 {
@@ -132,7 +129,7 @@ htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
 	target.newest_marker = row->state.newest_marker;
 	htable_arena_raise_if_failed(rc_netrow_pack(&htable_arena, &row->net, &target.change) &&
 								 rc_netrow_pack(&htable_arena, &replaced, &target.replaced));
-	fits = running.entry.body_size + target.change.len + target.replaced.len <= MAX_JOURNAL_ENTRY_BYTES;
+	fits = running.entry.body_size + target.change.len + target.replaced.len <= HTABLE_MAX_JOURNAL_ENTRY_BYTES;
 	if (fits)
 		append_journal_item(&target);
 	else

@@ -13,6 +13,9 @@
 
 #include "fdw/apply/apply.h"
 
+/* Maximum size of an entry with rows, which is built in memory.  Larger transactions are recorded as key ranges. */
+#define HTABLE_MAX_JOURNAL_ENTRY_BYTES	(64 * 1024 * 1024)
+
 /* ---- journal_files.c ---- */
 
 #define HTABLE_JOURNAL_DIRECTORY	"htable_journal"

@@ -42,6 +42,8 @@ typedef struct TransactionChanges
 	MemoryContext rows_context;	/* Holds the rows in memory; reset when they are spilled to disk. */
 	HtableVersion *last_made;	/* Head of the list of all versions in memory. */
 	int64		nchanges;
+	int64		nbytes;			/* Size of all changes, including those that were replaced or rolled back. */
+	Size		largest;		/* Size of the largest of them. */
 
 	SubTransactionId newest_spilled;	/* The highest ID of any spilled version. */
 	int			naborted;		/* Number of used entries of `aborted`. */
@@ -364,6 +366,13 @@ htable_pending_change_count(void)
 	return xact.nchanges;
 }
 
+int64
+htable_pending_bytes(Size *largest)
+{
+	*largest = xact.largest;
+	return xact.nbytes;
+}
+
 bool
 htable_pending_writer_row_delta(const HtablePending *pending, int i, Oid *relid, double *rows)
 {
@@ -521,6 +530,8 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableChangeOrigi
 	if (row == NULL)
 		row = make_pending_row(pending, key);
 	add_newest_row_version(row, writer_entry, command, rows, packed);
+	xact.nbytes += packed.len;
+	xact.largest = Max(xact.largest, packed.len);
 	xact.nchanges += serverid != HTABLE_UNSENT_SERVER;
 	MemoryContextSwitchTo(caller);
 }

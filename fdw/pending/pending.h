@@ -347,6 +347,9 @@ typedef struct HtableVisibleChange
 extern int	htable_pending_read_in_key_order(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before,
 											 int max_rows, HtableVisibleChange *seen);
 
+/* Returns an upper bound on the size of all changes, and sets *largest to the size of the largest. */
+extern int64 htable_pending_bytes(Size *largest);
+
 /* Return an upper bound on the number of changed rows, in one table and in all tables. */
 extern int64 htable_count_changed_rows(const HtablePending *pending);
 extern int64 htable_pending_total_rows(void);

@@ -41,9 +41,6 @@
  */
 #define PREFILTER_MIN_ROWS_SENT		1000
 
-/* Minimum size of a row's values that are worth a second read, or a filter, to avoid them. */
-#define MIN_BYTES_OF_LARGE_VALUES	2048
-
 #define WHOLE_ROW_VARATTNO_BIT			(0 - FirstLowInvalidHeapAttributeNumber)
 
 /* ---- the columns ---- */
@@ -379,8 +376,8 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	/* Each family has its own files, so omitting one saves blocks, whatever the widths of its columns. */
 	used = htable_used_families(mapping, wanted);
 	/* Before ANALYZE, only the sampled rows show that there are large values, which may be in MOB files. */
-	if (!info->analyzed && nunwanted > 0 && htable_columns_family_bytes(info, used) >= MIN_BYTES_OF_LARGE_VALUES)
-		unwanted_bytes += MIN_BYTES_OF_LARGE_VALUES;
+	if (!info->analyzed && nunwanted > 0 && htable_columns_family_bytes(info, used) >= HTABLE_MIN_BYTES_OF_LARGE_VALUES)
+		unwanted_bytes += HTABLE_MIN_BYTES_OF_LARGE_VALUES;
 	if (used.n > 0 || nwanted == 1 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
 		nunwanted * info->tests >= MIN_WASTED_TESTS_TO_SELECT_COLUMNS)
 	{
@@ -443,7 +440,7 @@ prefilter_avoids_large_values(PlannerInfo *root, RelOptInfo *rel, const Bitmapse
 	double		bytes = htable_columns_family_bytes(info, htable_used_families(info->mapping, read)) -
 		htable_columns_family_bytes(info, htable_used_families(info->mapping, tested));
 
-	return bytes >= MIN_BYTES_OF_LARGE_VALUES && rel->rows * (bytes + RC_BLOCK_BYTES) <
+	return bytes >= HTABLE_MIN_BYTES_OF_LARGE_VALUES && rel->rows * (bytes + RC_BLOCK_BYTES) <
 		TWO_STEP_READ_MAX_SELECTIVITY * bytes * htable_cost_rows_read(root, rel, &info->restrictions);
 }
 

@@ -607,17 +607,25 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 		division->skip = list_make3(list_concat(skipping, result->skip->computed), result->skip->levels, makeInteger(result->skip->budget));
 }
 
-/* Chooses the cells that an UPDATE or DELETE reads of its rows.  May reduce *wanted, which is an UPDATE's whole row. */
+/* Chooses the cells that an UPDATE or DELETE reads of its rows.  May reduce *wanted, which may be the whole row. */
 static HtableMarkerRule
-rule_for_changed_rows(const RelOptInfo *rel, List *target, List *deciding, Bitmapset **wanted)
+rule_for_changed_rows(const PlannerInfo *root, const RelOptInfo *rel, List *target, List *deciding, Bitmapset **wanted)
 {
 	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
+	CmdType		operation = intVal(linitial(target));
 	Bitmapset  *read = htable_target_make(mapping, target)->read;
+	HtableMarkerRule rule;
 
+	if (htable_target_wants_times_only(target, *wanted, mapping))
+		return HTABLE_MARKER_TIMES;
+	if (operation == CMD_DELETE && !root->hasLateralRTEs)
+		read = htable_target_columns_of_delete(target, mapping);
 	if (read == NULL)
-		return htable_target_wants_times_only(target, *wanted, mapping) ? HTABLE_MARKER_TIMES : HTABLE_MARKER_FAMILIES;
+		return HTABLE_MARKER_FAMILIES;
 	*wanted = read;
-	return htable_columns_family_rule(rel, deciding, read);
+	rule = operation == CMD_UPDATE ? htable_columns_family_rule(rel, deciding, read) : HTABLE_MARKER_FAMILIES;
+	return rule == HTABLE_MARKER_FAMILIES && htable_target_omits_values(mapping, operation, read) ?
+		HTABLE_MARKER_TIMES : rule;
 }
 
 /* Returns columns whose families are about those that region servers read for a scan. */
@@ -697,7 +705,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	}
 	changes = target != NIL && !locked && info->mapping->options->shape == HTABLE_SHAPE_ROW;
 	if (changes)
-		rule = rule_for_changed_rows(rel, target, deciding, &wanted);
+		rule = rule_for_changed_rows(root, rel, target, deciding, &wanted);
 	read = columns_of_read_families(info->mapping, rule, wanted, division.points || index != NULL);
 	row_bytes = htable_columns_family_bytes(info, htable_used_families(info->mapping, read));
 	/* A first read collects a batch of matches, which may be far more than a page needs. */

@@ -406,6 +406,9 @@ extern List *htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *
 /* Returns the rule for a scan that needs whole families: those of the wanted columns, if a clause allows it. */
 extern HtableMarkerRule htable_columns_family_rule(const RelOptInfo *rel, List *clauses, Bitmapset *wanted);
 
+/* Minimum size of a row's values that are worth a second read, or a filter, to avoid them. */
+#define HTABLE_MIN_BYTES_OF_LARGE_VALUES	2048
+
 /* Estimates the size of a row in these families, or in all declared ones if none is named; 0 if it is unknown. */
 extern double htable_columns_family_bytes(const HtableRelInfo *info, rc_net_families families);
 
@@ -452,6 +455,12 @@ extern bool htable_target_is_locked(PlannerInfo *root, Index rti);
 /* Returns whether the statement is a DELETE that needs no cell values, so that reading timestamps suffices. */
 extern bool htable_target_wants_times_only(List *planned, Bitmapset *wanted,
 										   const HtableMapping *mapping);
+
+/* Returns the columns that a DELETE reads, including maps of which it reads members, if it omits others; else NULL. */
+extern Bitmapset *htable_target_columns_of_delete(List *planned, const HtableMapping *mapping);
+
+/* Should a write that needs only the columns `read` have HBase strip the other values, because they are large? */
+extern bool htable_target_omits_values(const HtableMapping *mapping, CmdType operation, const Bitmapset *read);
 
 /* ---- lookup_plan.c: inner scans of batched lookup joins ---- */
 

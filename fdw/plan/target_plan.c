@@ -11,6 +11,7 @@
  * scan itself is asked for the whole row.
  */
 #include "plan.h"
+#include "fdw/phoenix/phoenix.h"
 #include "fdw/source/index.h"
 
 #include "access/sysattr.h"
@@ -290,16 +291,57 @@ has_cells(const HtableColumn *column)
 	return column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP;
 }
 
-/* Returns the columns that an UPDATE reads if it can omit a column family, and otherwise NULL. */
+/*
+ * The filter that strips values takes the server time for each cell, and tests it for each column that is read.  An
+ * UPDATE also omits a map without statistics, since it can then seek past its cells (used_families.c).
+ */
+bool
+htable_target_omits_values(const HtableMapping *mapping, CmdType operation, const Bitmapset *read)
+{
+	int			unread_bytes = 0;
+	int			nread = 0;
+
+	if (!htable_enable_projection || mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0 ||
+		htable_may_be_phoenix_table(mapping))
+		return false;
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || (column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP))
+			continue;
+		if (!bms_is_member(i + 1, read))
+		{
+			int32		width = get_attavgwidth(mapping->relid, i + 1);
+
+			if (width == 0 && column->kind == HTABLE_COLUMN_MAP && operation == CMD_UPDATE)
+				width = HTABLE_MIN_BYTES_OF_LARGE_VALUES;
+			unread_bytes += Min(width, HTABLE_MIN_BYTES_OF_LARGE_VALUES);
+		}
+		else if (column->kind == HTABLE_COLUMN_MAP || ++nread > HTABLE_MAX_KEPT_VALUES)
+			return false;
+	}
+	return unread_bytes >= HTABLE_MIN_BYTES_OF_LARGE_VALUES;
+}
+
+/* Is the row marker, whose timestamp an UPDATE needs, among the families of these columns? */
+static bool
+reads_family_of_marker(const HtableMapping *mapping, const Bitmapset *read)
+{
+	rc_net_families used = htable_used_families(mapping, read);
+
+	return !mapping->has_marker || used.n == 0 || rc_netrow_has_family(&used, mapping->marker_family);
+}
+
+/* Returns the columns that an UPDATE reads if it can omit a column family or large values, and otherwise NULL. */
 static Bitmapset *
 columns_of_used_families(const HtableMapping *mapping, const Bitmapset *compared, const Bitmapset *written)
 {
 	Bitmapset  *read = NULL;
+	Bitmapset  *needed = NULL;
 	rc_net_families used;
 	bool		keeps_cell = mapping->has_marker;
 
-	if (mapping->nfamilies < 2)
-		return NULL;
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
@@ -308,10 +350,17 @@ columns_of_used_families(const HtableMapping *mapping, const Bitmapset *compared
 			continue;
 		if (bms_is_member(i + 1, written) && !has_cells(column))
 			return NULL;
-		if (bms_is_member(i + 1, written) || bms_is_member(i + 1, compared) || column->kind == HTABLE_COLUMN_KEY ||
-			(has_cells(column) && mapping->has_marker && rc_bytes_equal(column->family, mapping->marker_family)))
+		if (bms_is_member(i + 1, written) || bms_is_member(i + 1, compared) || column->kind == HTABLE_COLUMN_KEY)
+			needed = bms_add_member(needed, i + 1);
+		if (has_cells(column) && mapping->has_marker && rc_bytes_equal(column->family, mapping->marker_family))
 			read = bms_add_member(read, i + 1);
 	}
+	read = bms_add_members(read, needed);
+	if (htable_target_omits_values(mapping, CMD_UPDATE, needed) && new_row_needs_no_other_cells(mapping) &&
+		reads_family_of_marker(mapping, needed))
+		return needed;
+	if (mapping->nfamilies < 2)
+		return NULL;
 	used = htable_used_families(mapping, read);
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -323,8 +372,8 @@ columns_of_used_families(const HtableMapping *mapping, const Bitmapset *compared
 		/* A row that loses its last cell in these families is read again (update.c), which must remain rare. */
 		keeps_cell |= column->not_null || !bms_is_member(i + 1, written);
 	}
-	return used.n > 0 && keeps_cell && (!mapping->has_marker || rc_netrow_has_family(&used, mapping->marker_family)) &&
-		new_row_needs_no_other_cells(mapping) ? read : NULL;
+	return used.n > 0 && keeps_cell && reads_family_of_marker(mapping, read) && new_row_needs_no_other_cells(mapping) ?
+		read : NULL;
 }
 
 /*
@@ -397,6 +446,20 @@ htable_target_wants_times_only(List *planned, Bitmapset *wanted, const HtableMap
 			return false;
 	}
 	return true;
+}
+
+Bitmapset *
+htable_target_columns_of_delete(List *planned, const HtableMapping *mapping)
+{
+	Bitmapset  *read = NULL;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL &&
+			(mapping->columns[i]->kind == HTABLE_COLUMN_KEY || list_member_int(lsecond(planned), i + 1)))
+			read = bms_add_member(read, i + 1);
+	}
+	return htable_target_omits_values(mapping, CMD_DELETE, read) ? read : NULL;
 }
 
 /* ---- running ahead of the writes ---- */

@@ -205,6 +205,42 @@ filter_versions(const HtableMapping *mapping, const rc_host *host)
 	return rc_filter_list(host, false, arms, 2);
 }
 
+/* An OR FilterList transforms a cell only by the filters that accept it. */
+rc_bytes
+htable_value_stripping_filter(const List *qualifiers, HtableHost *session_host)
+{
+	const rc_host *host = htable_host_hooks(session_host);
+	int			n = list_length(qualifiers);
+	rc_filter **others = palloc_array(rc_filter *, n + 1);
+	rc_filter **arms = palloc_array(rc_filter *, n + 1);
+
+	for (int i = 0; i < n; i++)
+	{
+		others[i] = rc_filter_qualifier(host, RC_NOT_EQUAL, *(const rc_bytes *) list_nth(qualifiers, i));
+		arms[i] = rc_filter_qualifier(host, RC_EQUAL, *(const rc_bytes *) list_nth(qualifiers, i));
+	}
+	others[n] = rc_filter_key_only(host);
+	arms[n] = rc_filter_list(host, true, others, n + 1);
+	return htable_host_filter_encode(rc_filter_list(host, false, arms, n + 1), session_host);
+}
+
+List *
+htable_qualifiers_of_columns(const HtableMapping *mapping, const Bitmapset *attnos)
+{
+	List	   *qualifiers = NIL;
+
+	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
+	{
+		HtableColumn *column = htable_mapping_column(mapping, attnum);
+
+		if (column != NULL && column->kind == HTABLE_COLUMN_CELL)
+			qualifiers = lappend(qualifiers, &column->qualifier);
+	}
+	if (qualifiers != NIL && mapping->has_marker)
+		qualifiers = lappend(qualifiers, unconstify(rc_bytes *, &mapping->marker_qualifier));
+	return qualifiers;
+}
+
 /* Has the read a budget, within which only sample rows can keep a filter?  See regionclient/read/budget.h. */
 static bool
 needs_sample_rows(const rc_read *read)
@@ -229,6 +265,8 @@ read_filtered(rc_read *read, const HtableMapping *mapping, HtableMarkerRule rule
 {
 	const rc_host *hooks = htable_host_hooks(host);
 	rc_filter **arms = palloc(sizeof(rc_filter *) * (count_cells(mapping) + 1));
+	List	   *valued = rule == HTABLE_MARKER_TIMES ? htable_qualifiers_of_columns(mapping, attnos) : NIL;
+	rc_bytes	stripping = valued != NIL ? htable_value_stripping_filter(valued, host) : (rc_bytes) {0};
 	rc_filter  *all[4];
 	int			n = 0;
 
@@ -242,7 +280,9 @@ read_filtered(rc_read *read, const HtableMapping *mapping, HtableMarkerRule rule
 		all[n++] = filter_versions(mapping, hooks);
 	if (rule == HTABLE_MARKER_FIRST_CELL || rule == HTABLE_MARKER_FIRST_KEY)
 		all[n++] = rc_filter_first_key_only(hooks);
-	if (rule == HTABLE_MARKER_FIRST_KEY || rule == HTABLE_MARKER_TIMES)
+	if (valued != NIL)
+		all[n++] = rc_filter_encoded(hooks, stripping);
+	else if (rule == HTABLE_MARKER_FIRST_KEY || rule == HTABLE_MARKER_TIMES)
 		all[n++] = rc_filter_key_only(hooks);
 	else if (rule == HTABLE_MARKER_FILTER)
 		all[n++] = filter_first_or_wanted(mapping, attnos, arms, hooks);

@@ -369,11 +369,17 @@ extern void htable_columnset_select_families(rc_read *read, rc_net_families fami
  */
 extern rc_net_families htable_used_families(const HtableMapping *mapping, const Bitmapset *attnos);
 
+/* Returns the qualifiers (rc_bytes *) of those columns that are cells and, if there are any, of the row marker. */
+extern List *htable_qualifiers_of_columns(const HtableMapping *mapping, const Bitmapset *attnos);
+
+/* Returns a filter that strips the values of all qualifiers but these (rc_bytes *). */
+extern rc_bytes htable_value_stripping_filter(const List *qualifiers, HtableHost *session_host);
+
 /* How a scan that needs few columns still finds every row, since HBase omits rows that have none of those requested. */
 typedef enum HtableMarkerRule
 {
 	HTABLE_MARKER_FAMILIES,		/* whole column families are read, so no row can be missed */
-	/* whole column families are read, but only the cells' timestamps and not their values */
+	/* whole column families are read, but only the cells of the needed columns have their values */
 	HTABLE_MARKER_TIMES,
 	HTABLE_MARKER_CLAUSE,		/* a clause rejects NULL in a requested column, so rows without it do not matter */
 	HTABLE_MARKER_USED_FAMILIES,	/* the same, but the whole families of the needed columns are read */

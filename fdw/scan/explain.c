@@ -77,7 +77,8 @@ explain_columns(const HtableScan *scan, ExplainState *es)
 		case HTABLE_MARKER_FAMILIES:
 			break;
 		case HTABLE_MARKER_TIMES:
-			chosen = ", without values";
+			chosen = htable_qualifiers_of_columns(scan->desc.mapping, scan->desc.decoder->attnos) != NIL ?
+				", without unused values" : ", without values";
 			break;
 		case HTABLE_MARKER_CLAUSE:
 			rows = "clause rejects rows without the column";

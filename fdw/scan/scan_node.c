@@ -195,6 +195,7 @@ htableEndForeignScan(ForeignScanState *node)
 		return;
 	htable_scan_close(scan, HTABLE_CLOSE_SCAN);
 	htable_decoder_report(scan->desc.decoder);
+	htable_note_width_of_rows(&scan->desc);
 	if (node->ss.ps.instrument != NULL)
 		htable_counters_end(node);
 	if (node->ss.ps.state->es_epq_active == NULL)

@@ -33,6 +33,31 @@ htable_locate_table(HtableConnection *connection, const char *table_name, void (
 	return status == RC_OK;
 }
 
+rc_bytes
+htable_end_of_region(HtableConnection *connection, const char *table_name, rc_bytes key)
+{
+	rc_bytes   *end = palloc_object(rc_bytes);
+	rc_regionwalk *walk;
+	const rc_bytes *start;
+	rc_error	err;
+
+	htable_session_set_deadline(connection);
+	if (rc_regionwalk_open(htable_session_client(connection), htable_text_bytes(table_name), &walk, &err) != RC_OK)
+		htable_raise(connection, table_name, &err);
+	PG_TRY();
+	{
+		if (rc_regionwalk_seek(walk, key, key, &err) != RC_OK || htable_host_next_region(walk, &start, &err) != RC_OK)
+			htable_raise(connection, table_name, &err);
+		*end = htable_bytes_copy(rc_regionwalk_end(walk));
+	}
+	PG_FINALLY();
+	{
+		rc_regionwalk_close(walk);
+	}
+	PG_END_TRY();
+	return *end;
+}
+
 /* Locating hbase:meta takes only the answer that any other operation needs first. */
 const HtableCluster *
 htable_try_identify_cluster(HtableConnection *connection, void (*poll) (void), rc_error *err)

@@ -60,38 +60,68 @@ htable_endpoint_forget(HtableConnection *connection, const char *table_name, Hta
 	find_cached_endpoint_state(connection, table_name, kind)->until = 0;
 }
 
-/*
- * Sends actions that change nothing, and sets *failure to the error of one that fails. Returns whether they have shown
- * the coprocessor endpoint to be present or absent.
- */
-static rc_endpoint_state
-probe_endpoint_by_noop_actions(HtableConnection *connection, const char *table_name, const rc_action *actions, int n,
-							   rc_error *failure)
+struct HtableProbe
+{
+	rc_writer  *writer;			/* NULL once the probe has ended. */
+};
+
+static void
+close_probe(void *arg)
+{
+	HtableProbe *probe = arg;
+
+	if (probe->writer != NULL)
+		rc_writer_close(probe->writer, false);
+	probe->writer = NULL;
+}
+
+/* Sends actions that change nothing.  The connection must outlive the current memory context, unless it is awaited. */
+static HtableProbe *
+start_probe(HtableConnection *connection, const char *table_name, const rc_action *actions, int n)
+{
+	HtableProbe *probe = palloc0_object(HtableProbe);
+	rc_error	err;
+
+	htable_at_reset(CurrentMemoryContext, close_probe, probe);
+	htable_session_set_deadline(connection);
+	if (rc_writer_open(htable_session_client(connection), htable_text_bytes(table_name), &(rc_writer_config) {0},
+					   &probe->writer, &err) != RC_OK)
+		htable_raise(connection, table_name, &err);
+	for (int i = 0; i < n; i++)
+		(void) rc_writer_add(probe->writer, &actions[i], &err);
+	rc_writer_start_flush(probe->writer);
+	return probe;
+}
+
+void
+htable_advance_probe(HtableProbe *probe)
+{
+	rc_writer_start_flush(probe->writer);
+}
+
+rc_endpoint_state
+htable_await_probe(HtableProbe *probe, rc_error *failure)
 {
 	volatile rc_endpoint_state endpoint = RC_ENDPOINT_UNKNOWN;
 	const rc_result *result;
-	rc_writer  *writer;
 	rc_error	err;
 
-	htable_session_set_deadline(connection);
-	if (rc_writer_open(htable_session_client(connection), htable_text_bytes(table_name), &(rc_writer_config) {0},
-					   &writer, &err) != RC_OK)
-		htable_raise(connection, table_name, &err);
+	*failure = (rc_error) {RC_OK};
 	PG_TRY();
 	{
-		for (int i = 0; i < n; i++)
-			(void) rc_writer_add(writer, &actions[i], &err);
-		while (rc_writer_flush(writer, &err) == RC_INTERRUPTED)
+		while (rc_writer_flush(probe->writer, &err) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
-		if ((result = rc_writer_next(writer)) != NULL && result->outcome == RC_FAILED)
+		if ((result = rc_writer_next(probe->writer)) != NULL && result->outcome == RC_FAILED)
 			*failure = *result->error;
-		endpoint = rc_writer_endpoint(writer);
+		endpoint = rc_writer_endpoint(probe->writer);
 	}
-	PG_FINALLY();
+	PG_CATCH();
 	{
-		rc_writer_close(writer, false);
+		close_probe(probe);
+		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	close_probe(probe);
 	return endpoint;
 }
 
@@ -111,17 +141,17 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name,
 
 	if (len > 0)
 		memcpy(key, near.data, len);
-	return probe_endpoint_by_noop_actions(connection, table_name, actions, lengthof(actions),
-										  &ignored) == RC_ENDPOINT_ABSENT;
+	return htable_await_probe(start_probe(connection, table_name, actions, lengthof(actions)),
+							  &ignored) == RC_ENDPOINT_ABSENT;
 }
 
 /*
  * Sends a mutation whose condition no cell fulfills.  HBase tests READONLY, the permissions, the space quota and the
  * size of the cell before the condition.
  */
-bool
-htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
-								 rc_column column, bool is_put, Size value_len, rc_error *why)
+HtableProbe *
+htable_start_write_probe(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column,
+						 bool is_put, Size value_len)
 {
 	rc_cell		cell = {
 		.family = column.family,.qualifier = column.qualifier,.type = is_put ? RC_CELL_PUT : RC_CELL_DELETE,
@@ -133,9 +163,7 @@ htable_probe_if_write_is_refused(HtableConnection *connection, const char *table
 		.kind = RC_CONDITION_COMPARE,.op = RC_EQUAL,.family = column.family,.qualifier = column.qualifier,
 		.value = htable_text_bytes("may this be written?"),.time_from = PG_INT64_MAX - 1,.time_to = PG_INT64_MAX
 	};
-	why->status = RC_OK;
-	(void) probe_endpoint_by_noop_actions(connection, table_name, &action, 1, why);
-	return why->status != RC_OK;
+	return start_probe(connection, table_name, &action, 1);
 }
 
 /*
@@ -152,8 +180,7 @@ timestamp_is_refused(HtableConnection *connection, const char *table_name, rc_by
 	};
 	rc_action	action = {key, (rc_mutation[]) {{RC_PUT, &cells[0], 1}, {RC_PUT, &cells[1], 1}}, 2};
 
-	*why = (rc_error) {RC_OK};
-	(void) probe_endpoint_by_noop_actions(connection, table_name, &action, 1, why);
+	(void) htable_await_probe(start_probe(connection, table_name, &action, 1), why);
 	return strstr(why->java_class, "FailedSanityCheckException") != NULL;
 }
 

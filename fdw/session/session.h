@@ -327,12 +327,17 @@ typedef enum HtableEndpointKind
  */
 extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name, rc_bytes near);
 
-/*
- * Probes a row's region, without changing the row.  Returns true and sets *why if it refuses a conditional Put or
- * Delete of the column.
- */
-extern bool htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
-											 rc_column column, bool is_put, Size value_len, rc_error *why);
+typedef struct HtableProbe HtableProbe;
+
+/* Asks a row's region whether it refuses a conditional Put or Delete of the column, without changing the row. */
+extern HtableProbe *htable_start_write_probe(HtableConnection *connection, const char *table_name, rc_bytes key,
+											 rc_column column, bool is_put, Size value_len);
+
+/* Sends what had to wait for a connection or a region's location.  Does not wait. */
+extern void htable_advance_probe(HtableProbe *probe);
+
+/* Ends a probe, and sets *failure to its error or RC_OK.  Returns what it has shown of the multi-row endpoint. */
+extern rc_endpoint_state htable_await_probe(HtableProbe *probe, rc_error *failure);
 
 /* Raises HBase's error if the table refuses to write a column at a time so far in the future.  Writes nothing. */
 extern void htable_probe_timestamp(HtableConnection *connection, const char *table_name, rc_bytes key,
@@ -540,6 +545,12 @@ typedef struct HtableKeptFamilies
 extern HtableKeptFamilies htable_kept_families(HtableConnection *connection, const char *table_name);
 extern bool htable_kept_families_contain(const HtableKeptFamilies *kept, rc_bytes family);
 
+/* Returns false if any session has lately found that no family has a TTL.  Sends no RPC. */
+extern bool htable_table_may_have_ttl(HtableConnection *connection, const char *table_name);
+
+/* Has a family NEW_VERSION_BEHAVIOR?  Asks the master only if no session has lately, and this one never has. */
+extern bool htable_has_new_version_behavior(HtableConnection *connection, const char *table_name, int timeout);
+
 /* Returns the number of the table's families when any session last asked the master, or 0.  Sends no RPC. */
 extern int	htable_known_family_count(HtableConnection *connection, const char *table_name);
 
@@ -617,6 +628,9 @@ extern void htable_cluster_update(HtableCluster *cluster, const char *id);
 extern HtableCluster *htable_host_cluster(HtableHost *host);
 
 /* ---- cluster_lookup.c ---- */
+
+/* Returns the end key of the region that has this row key; it is empty for the last region. */
+extern rc_bytes htable_end_of_region(HtableConnection *connection, const char *table_name, rc_bytes key);
 
 /* Finds the first region of a table.  `poll`, which may be NULL, is called whenever the latch is set. */
 extern bool htable_locate_table(HtableConnection *connection, const char *table_name, void (*poll) (void),

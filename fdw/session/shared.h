@@ -62,6 +62,8 @@ typedef struct HtableKeptAnswer
 	bool		is_known;		/* The master has described the table, if only before the last attempt. */
 	HtableKeptFamilies kept;
 	int			nfamilies;		/* Number of all families of the table. */
+	bool		has_ttl;		/* A family has a TTL. */
+	bool		has_new_versions;	/* A family has NEW_VERSION_BEHAVIOR. */
 } HtableKeptAnswer;
 
 /* The cache of HtableKeptAnswers.  It is attached in advance, so that DDL can drop an answer while it fails. */

@@ -28,6 +28,34 @@ typedef struct FamilyCacheEntry
 	bool		reported_unknown;	/* report_unknown_kept_families has run. */
 } FamilyCacheEntry;
 
+static bool
+any_family_has_ttl(const HtableFamilies *known)
+{
+	for (int i = 0; i < known->n; i++)
+	{
+		if (known->families[i].ttl != RC_TTL_FOREVER)
+			return true;
+	}
+	return false;
+}
+
+static bool
+any_family_has_new_version_behavior(const HtableFamilies *known)
+{
+	for (int i = 0; known != NULL && i < known->n; i++)
+	{
+		for (size_t j = 0; j < known->families[i].nattributes; j++)
+		{
+			const rc_attribute *attribute = &known->families[i].attributes[j];
+
+			if (rc_bytes_equal(attribute->name, htable_text_bytes("NEW_VERSION_BEHAVIOR")) &&
+				pg_strcasecmp(pnstrdup((const char *) attribute->value.data, attribute->value.len), "true") == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
 /* Fetches the families from the master into `context`.  On failure returns NULL and sets entry->err. */
 static const HtableFamilies *
 fetch_families_from_master(HtableConnection *connection, FamilyCacheEntry *entry, int timeout, MemoryContext context)
@@ -52,7 +80,8 @@ fetch_families_from_master(HtableConnection *connection, FamilyCacheEntry *entry
 	families = MemoryContextAlloc(context, sizeof(HtableFamilies));
 	*families = (HtableFamilies) {(int) desc->nfamilies, desc->families};
 	htable_kept_answer_store(connection, entry->table_name, (HtableKeptAnswer) {
-		.is_known = true,.kept = htable_kept_families_of(families),.nfamilies = families->n
+		.is_known = true,.kept = htable_kept_families_of(families),.nfamilies = families->n,
+		.has_ttl = any_family_has_ttl(families),.has_new_versions = any_family_has_new_version_behavior(families)
 	});
 	return families;
 }
@@ -103,6 +132,24 @@ htable_families_now(HtableConnection *connection, const char *table_name, int ti
 	if (families == NULL)
 		*err = entry->err;
 	return families;
+}
+
+bool
+htable_table_may_have_ttl(HtableConnection *connection, const char *table_name)
+{
+	HtableKeptAnswer answer = htable_kept_answer_load(connection, table_name);
+
+	return !answer.is_known || htable_session_now(connection) >= answer.until || answer.has_ttl;
+}
+
+bool
+htable_has_new_version_behavior(HtableConnection *connection, const char *table_name, int timeout)
+{
+	HtableKeptAnswer answer = htable_kept_answer_load(connection, table_name);
+
+	if (answer.is_known && htable_session_now(connection) < answer.until)
+		return answer.has_new_versions;
+	return any_family_has_new_version_behavior(htable_families_learn(connection, table_name, timeout, &(rc_error) {0}));
 }
 
 const HtableFamily *

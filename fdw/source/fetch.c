@@ -162,6 +162,15 @@ htable_fetch_next(HtableFetch *fetch)
 	return row;
 }
 
+void
+htable_fetch_ahead(HtableFetch *fetch)
+{
+	if (fetch->peeked)
+		return;
+	fetch->peeked_status = ask_scanner(fetch, true, &fetch->peeked_row, &fetch->peeked_error);
+	fetch->peeked = fetch->peeked_status != RC_AGAIN;
+}
+
 /* ---- parts of reads ---- */
 
 rc_range *
@@ -267,14 +276,9 @@ htable_fetch_source_count(HtableSource *source, rc_scanner_stats *stats)
 	add_stats(stats, ((HtableFetchSource *) source)->fetch.scanner);
 }
 
-/* Receives and asks for more while the rows of other scans are taken.  The next call for a row gets the answer. */
+/* Receives and asks for more while the rows of other scans are taken. */
 void
 htable_fetch_source_prefetch(HtableSource *source)
 {
-	HtableFetch *fetch = &((HtableFetchSource *) source)->fetch;
-
-	if (fetch->peeked)
-		return;
-	fetch->peeked_status = ask_scanner(fetch, true, &fetch->peeked_row, &fetch->peeked_error);
-	fetch->peeked = fetch->peeked_status != RC_AGAIN;
+	htable_fetch_ahead(&((HtableFetchSource *) source)->fetch);
 }

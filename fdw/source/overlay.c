@@ -362,7 +362,7 @@ read_changed_rows_batch(UncommittedOverlay *overlay)
 		nets[overlay->nbatch] = &gathered.seen[i].net;
 		overlay->nbatch += changed_row_may_match(overlay, &gathered.seen[i]);
 	}
-	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, overlay->used, keys, nets,
+	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, overlay->used, NIL, keys, nets,
 												   overlay->nbatch, overlay->time_from, &desc->counters.stats);
 	overlay->next = 0;
 	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_CHANGED_ROWS_PER_BATCH);

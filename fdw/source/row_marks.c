@@ -211,7 +211,7 @@ htable_reread_rows(HtableSource *reader, const rc_bytes *keys, int n)
 {
 	HtableScanDesc *desc = reader->desc;
 
-	return htable_read_rows_as_of_command(desc->connection, desc->mapping, desc->used.n > 0 ? &desc->used : NULL,
+	return htable_read_rows_as_of_command(desc->connection, desc->mapping, desc->used.n > 0 ? &desc->used : NULL, NIL,
 										  htable_pending_find(desc->mapping->serverid, desc->mapping->table_name),
 										  desc->command, keys, n, &desc->counters.stats);
 }

@@ -25,27 +25,6 @@ make_qualifier_filter(const HtableMultiGet *get)
 	return encoded;
 }
 
-/* An OR FilterList transforms a cell only by the filters that accept it. */
-rc_bytes
-htable_value_stripping_filter(const List *qualifiers)
-{
-	const rc_host *host = &htable_arena;
-	int			n = list_length(qualifiers);
-	rc_filter **others = palloc_array(rc_filter *, n + 1);
-	rc_filter **arms = palloc_array(rc_filter *, n + 1);
-	rc_bytes	encoded;
-
-	for (int i = 0; i < n; i++)
-	{
-		others[i] = rc_filter_qualifier(host, RC_NOT_EQUAL, *(const rc_bytes *) list_nth(qualifiers, i));
-		arms[i] = rc_filter_qualifier(host, RC_EQUAL, *(const rc_bytes *) list_nth(qualifiers, i));
-	}
-	others[n] = rc_filter_key_only(host);
-	arms[n] = rc_filter_list(host, true, others, n + 1);
-	htable_arena_raise_if_failed(rc_filter_encode(rc_filter_list(host, false, arms, n + 1), &encoded) == RC_OK);
-	return encoded;
-}
-
 static void
 fill_read_from_get(const HtableMultiGet *get, rc_read *read)
 {
@@ -76,7 +55,7 @@ fill_read_from_get(const HtableMultiGet *get, rc_read *read)
 	read->ranges = ranges;
 	read->nranges = get->nkeys;
 	if (get->no_values && get->but_values_of != NIL)
-		read->filter = htable_value_stripping_filter(get->but_values_of);
+		read->filter = htable_value_stripping_filter(get->but_values_of, htable_session_host(get->connection));
 	else if (get->no_values)
 		read->filter = get->nqualifiers > 0 ? make_qualifier_filter(get) :
 			htable_fetch_no_values_filter(get->connection);
@@ -102,23 +81,41 @@ pass_rows_to_callback(const HtableMultiGet *get, HtableFetch *fetch)
 	}
 }
 
+HtableFetch *
+htable_start_get_of_rows(const HtableMultiGet *get, rc_scanner_stats *total)
+{
+	rc_read    *read = palloc0_object(rc_read);
+	HtableFetch *fetch;
+
+	fill_read_from_get(get, read);
+	fetch = htable_fetch_make(get->connection, get->table_name, read);
+	fetch->total = total;
+	fetch->denied = get->denied;
+	htable_session_set_deadline(get->connection);
+	htable_fetch_ahead(fetch);
+	return fetch;
+}
+
 void
 htable_get_rows_by_key(const HtableMultiGet *get, rc_scanner_stats *total)
 {
-	HtableFetch fetch = {get->connection, get->table_name, total, get->denied};
+	HtableFetch own = {get->connection, get->table_name, total, get->denied};
+	HtableFetch *fetch = get->started != NULL ? get->started : &own;
 	rc_read		read = {0};
 
 	if (get->nkeys == 0)
 		return;
-	fill_read_from_get(get, &read);
+	if (get->started == NULL)
+		fill_read_from_get(get, &read);
 	PG_TRY();
 	{
-		htable_fetch_open(&fetch, &read);
-		pass_rows_to_callback(get, &fetch);
+		if (get->started == NULL)
+			htable_fetch_open(fetch, &read);
+		pass_rows_to_callback(get, fetch);
 	}
 	PG_FINALLY();
 	{
-		htable_fetch_close(&fetch, true);
+		htable_fetch_close(fetch, true);
 	}
 	PG_END_TRY();
 }
@@ -197,7 +194,7 @@ apply_uncommitted_change(const HtableMapping *mapping, const rc_netrow *net, con
 /* Skips the read from HBase for rows whose contents follow entirely from their uncommitted changes. */
 static rc_row *
 read_families_with_changes(HtableConnection *connection, const HtableMapping *mapping, rc_net_families families,
-						   const rc_bytes *keys, rc_netrow *const *nets, int n, int64 time_from,
+						   List *valued, const rc_bytes *keys, rc_netrow *const *nets, int n, int64 time_from,
 						   rc_scanner_stats *total)
 {
 	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
@@ -210,6 +207,8 @@ read_families_with_changes(HtableConnection *connection, const HtableMapping *ma
 		.nfamilies = (int) families.n,
 		.keys = asked_keys,
 		.max_versions = cell_versions_to_read(mapping, nets, n),
+		.no_values = valued != NIL,
+		.but_values_of = valued,
 		.cache_blocks = true,	/* The write or COMMIT reads these rows again. */
 		.options = mapping->options,
 		.mapping = mapping,
@@ -245,7 +244,7 @@ read_families_with_changes(HtableConnection *connection, const HtableMapping *ma
 
 rc_row *
 htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping *mapping, const rc_net_families *used,
-							  const rc_bytes *keys, rc_netrow *const *nets, int n, int64 time_from,
+							  List *valued, const rc_bytes *keys, rc_netrow *const *nets, int n, int64 time_from,
 							  rc_scanner_stats *total)
 {
 	rc_net_families declared = htable_declared_families(mapping);
@@ -256,8 +255,8 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 	int			nothers = 0;
 
 	if (used == NULL || used->n == 0)
-		return read_families_with_changes(connection, mapping, declared, keys, nets, n, time_from, total);
-	rows = read_families_with_changes(connection, mapping, *used, keys, nets, n, time_from, total);
+		return read_families_with_changes(connection, mapping, declared, valued, keys, nets, n, time_from, total);
+	rows = read_families_with_changes(connection, mapping, *used, valued, keys, nets, n, time_from, total);
 	other_keys = palloc_array(rc_bytes, n);
 	other_nets = palloc_array(rc_netrow *, n);
 	for (int i = 0; i < n; i++)
@@ -266,8 +265,8 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 		other_nets[nothers] = nets[i];
 		nothers += rows[i].ncells == 0;
 	}
-	others = read_families_with_changes(connection, mapping, declared, other_keys, other_nets, nothers, time_from,
-										total);
+	others = read_families_with_changes(connection, mapping, declared, valued, other_keys, other_nets, nothers,
+										time_from, total);
 	for (int i = 0; i < n; i++)
 	{
 		if (rows[i].ncells == 0)
@@ -278,8 +277,8 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 
 rc_row *
 htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping, const rc_net_families *used,
-							   const HtablePending *pending, CommandId before, const rc_bytes *keys, int n,
-							   rc_scanner_stats *total)
+							   List *valued, const HtablePending *pending, CommandId before, const rc_bytes *keys,
+							   int n, rc_scanner_stats *total)
 {
 	rc_netrow **nets = palloc0(sizeof(rc_netrow *) * Max(n, 1));
 
@@ -290,5 +289,5 @@ htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping
 		if (htable_get_net_change_of_row(pending, keys[i], before, net))
 			nets[i] = net;
 	}
-	return htable_read_rows_with_changes(connection, mapping, used, keys, nets, n, 0, total);
+	return htable_read_rows_with_changes(connection, mapping, used, valued, keys, nets, n, 0, total);
 }

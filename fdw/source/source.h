@@ -494,6 +494,8 @@ extern void htable_fetch_open(HtableFetch *fetch, const rc_read *read);
 extern HtableFetch *htable_fetch_make(HtableConnection *connection, const char *table_name, const rc_read *read);
 /* Returns the next row, which is valid until the next call, or NULL at the end. */
 extern const rc_row *htable_fetch_next(HtableFetch *fetch);
+/* Sends and receives what needs no wait.  The next call for a row gets the result. */
+extern void htable_fetch_ahead(HtableFetch *fetch);
 /* Closes the scanner.  Never waits or raises an error. */
 extern void htable_fetch_close(HtableFetch *fetch, bool cancelled);
 extern void htable_stats_add(rc_scanner_stats *total, const rc_scanner_stats *stats);
@@ -537,6 +539,30 @@ extern bool htable_read_is_key_list(const rc_read *read);
  */
 extern double htable_measure_key_list(HtableConnection *connection, const HtableMapping *mapping, rc_read *read);
 
+/* ---- row_hints.c: what statements have seen of a foreign table's rows ---- */
+
+/* Maximum number of columns whose values a filter keeps while it strips all others. */
+#define HTABLE_MAX_KEPT_VALUES	8
+
+typedef enum HtableRowHint
+{
+	HTABLE_HINT_WIDE_ROWS,		/* A scan has received rows with many more cells than the table has columns. */
+	HTABLE_HINT_LARGE_VALUES,	/* A write has had values stripped. */
+	HTABLE_HINT_ABSENT_KEYS,	/* Most keys of the last key list that could name its columns had no row. */
+	HTABLE_NUM_ROW_HINTS
+} HtableRowHint;
+
+extern bool htable_has_row_hint(Oid relid, HtableRowHint hint);
+extern void htable_set_row_hint(Oid relid, HtableRowHint hint, bool value);
+
+/* Updates the hints when a scan has ended. */
+extern void htable_note_width_of_rows(const HtableScanDesc *desc);
+
+/* ---- used_families.c ---- */
+
+/* Should the scan name its columns if it reads a list of keys, so that HBase seeks to them in wide rows? */
+extern bool htable_scan_may_name_columns(const HtableScanDesc *desc);
+
 /* ---- rowget.c: rows by their keys ---- */
 
 /* Parameters of htable_get_rows_by_key. */
@@ -566,32 +592,34 @@ typedef struct HtableMultiGet
 	rc_expected_rows expected;
 	/* For htable_look_up_row_states: if any are named, only these families are read of rows that have a cell there. */
 	rc_net_families used;
+	HtableFetch *started;		/* The result of htable_start_get_of_rows for these parameters, or NULL. */
 
 	/* Called for each row that exists, with the index of its key in `keys`. */
 	void		(*take) (void *ctx, int key_index, const rc_row *row);
 	void	   *ctx;
 } HtableMultiGet;
 
+/* Sends the read without waiting.  It is abandoned when the current memory context is reset. */
+extern HtableFetch *htable_start_get_of_rows(const HtableMultiGet *get, rc_scanner_stats *total);
+
 /* Reads the rows, and adds the scanner's statistics to *total.  Leaks into the current memory context. */
 extern void htable_get_rows_by_key(const HtableMultiGet *get, rc_scanner_stats *total);
-
-/* Returns a filter that strips the values of all qualifiers but these (rc_bytes *). */
-extern rc_bytes htable_value_stripping_filter(const List *qualifiers);
 
 /* Copies the cells of `row` into `copy`, in the current memory context. */
 extern void htable_row_copy_cells(rc_row *copy, const rc_row *row);
 
 /*
  * Reads n rows by key and applies their uncommitted changes; nets[i] may be NULL.  A returned row without cells does
- * not exist.  If `used` names families, a row that has a cell in them lacks its other families.
+ * not exist.  If `used` names families, a row that has a cell in them lacks its other families.  Unless `valued`
+ * is NIL, only the cells with these qualifiers have their values.
  */
 extern rc_row *htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping *mapping,
-											 const rc_net_families *used, const rc_bytes *keys,
+											 const rc_net_families *used, List *valued, const rc_bytes *keys,
 											 rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total);
 
 /* Like htable_read_rows_with_changes, with the changes of the commands before `before`.  `pending` may be NULL. */
 extern rc_row *htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping,
-											  const rc_net_families *used, const HtablePending *pending,
+											  const rc_net_families *used, List *valued, const HtablePending *pending,
 											  CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total);
 
 /* ---- pieces.c and keycut.c: ranges that several processes can share ---- */

@@ -4,7 +4,8 @@
  *
  * In shape row, a condition "timestamp >= t" is about the newest cell of a row, but a time range would
  * leave out the row's older cells.  So the first read brings the keys of rows that have a cell from t
- * on, for which region servers skip the files that are older.
+ * on, for which region servers skip the files that are older.  Such a cell is the newest of its column, so a query
+ * takes a row from the first read if that has all the columns that it needs.
  *
  * An UPDATE or DELETE must read its rows whole, since the times of all their cells count.  Where
  * PostgreSQL has to check quals, the first read brings only the cells for these.
@@ -30,6 +31,9 @@
 #define FIRST_BATCH_ROW_KEYS	32
 #define MAX_ROW_KEYS_PER_BATCH		1024
 
+/* Estimated row size up to which the first read has values, which an incomplete row then receives twice. */
+#define MAX_BYTES_OF_ROW_READ_TWICE	2048
+
 typedef struct KeysThenRowsStage
 {
 	HtableSource source;		/* source.input runs the first read, which finds the row keys. */
@@ -42,6 +46,7 @@ typedef struct KeysThenRowsStage
 	/* State of the current execution of the scan, which ends with a rescan. */
 	/* Keys are found first, then rows fetched; if false, the input's rows are passed through. */
 	bool		finds_keys_first;
+	bool		takes_recent_cells; /* The first read has values, and its complete rows are not read again. */
 	bool		row_source_is_open;
 	HtableRequest whole;		/* Request for the second read, which fetches whole rows. */
 	rc_range   *keys;
@@ -76,6 +81,12 @@ narrow_read_to_key_search(KeysThenRowsStage *step, HtableRequest *request)
 	const HtableScanDesc *desc = step->source.desc;
 	rc_read    *read = &request->read;
 
+	step->takes_recent_cells = htable_enable_recent_rows && request->by_time && request->test == NULL &&
+		desc->decoder->target == NULL && desc->decoder->nmaps == 0 && desc->mapping->row_ttl == 0 &&
+		desc->pending == NULL && read->limit == 0 && !read->raw &&
+		intVal(htable_plan_item(desc, HTABLE_PRIVATE_ROW_BYTES)) <= MAX_BYTES_OF_ROW_READ_TWICE;
+	if (step->takes_recent_cells)
+		return;
 	read->filter = (rc_bytes) {NULL, 0};
 	read->limit = 0;
 	if (step->decoder != NULL)
@@ -144,12 +155,25 @@ row_passes_local_quals(KeysThenRowsStage *step, const rc_row *row)
 	return false;
 }
 
+static bool
+has_all_wanted_cells(const HtableDecoder *decoder, const rc_row *row)
+{
+	for (int i = 0; i < decoder->nwanted; i++)
+	{
+		const HtableColumn *column = decoder->wanted[i].column;
+
+		if (rc_net_find_stored(row, column->family, column->qualifier) == NULL)
+			return false;
+	}
+	return true;
+}
+
 /*
  * Collects the next batch of row keys, and opens the read of their whole rows. Returns false if no keys are left, or
- * none have arrived yet.
+ * none have arrived yet, or if it sets *is_complete because `row` needs no second read.
  */
 static bool
-open_next_whole_row_batch(KeysThenRowsStage *step, HtableSourceRow *row)
+open_next_whole_row_batch(KeysThenRowsStage *step, HtableSourceRow *row, bool *is_complete)
 {
 	rc_read    *whole = &step->whole.read;
 	int			n = step->nfound;
@@ -163,6 +187,13 @@ open_next_whole_row_batch(KeysThenRowsStage *step, HtableSourceRow *row)
 
 		if (step->decoder != NULL && !row_passes_local_quals(step, row->cells))
 			continue;
+		if (step->takes_recent_cells && (n == 0 || whole->any_order) &&
+			has_all_wanted_cells(step->source.desc->decoder, row->cells))
+		{
+			step->nfound = n;
+			*is_complete = true;
+			return false;
+		}
 		caller = MemoryContextSwitchTo(step->keys_context);
 		key = htable_bytes_copy(row->cells->key);
 		MemoryContextSwitchTo(caller);
@@ -185,17 +216,18 @@ static bool
 two_step_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
 	KeysThenRowsStage *step = (KeysThenRowsStage *) source;
+	bool		is_complete = false;
 
 	if (!step->finds_keys_first)
 		return htable_source_next(source->input, row);
-	while (step->row_source_is_open || (step->row_source_is_open = open_next_whole_row_batch(step, row)))
+	while (step->row_source_is_open || (step->row_source_is_open = open_next_whole_row_batch(step, row, &is_complete)))
 	{
 		if (htable_source_next(step->row_source, row) || row->awaited != NULL)
 			return row->awaited == NULL;
 		htable_source_each(step->row_source, close, HTABLE_CLOSE_RUN);
 		step->row_source_is_open = false;
 	}
-	return false;
+	return is_complete;
 }
 
 static void

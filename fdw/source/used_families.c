@@ -1,6 +1,7 @@
 /*
  * used_families.c
- *		The stage that reads a list of keys from only the column families that the statement uses.
+ *		The stage that reads a list of keys from only the column families, or in wide rows only the columns, that the
+ *		statement uses.
  *
  * A row exists if it has a cell in any declared family.  So the keys for which this first read returns nothing are read
  * again from all families.  Each row comes from one of the two reads, and is thus a state that the row has had.
@@ -9,6 +10,8 @@
  * buffered, so that one read serves all keys that are missing among them.
  */
 #include "source.h"
+#include "fdw/decode/target.h"
+#include "fdw/phoenix/phoenix.h"
 
 #include "utils/memutils.h"
 
@@ -17,13 +20,18 @@
 #define MAX_WINDOW_KEYS			8192
 #define FIRST_WINDOW_KEYS		64
 
+/* Average size of a map from which its cells take longer to walk than a second read takes. */
+#define MIN_BYTES_OF_LARGE_MAP	8192
+
 typedef struct UsedFamiliesStage
 {
 	HtableSource source;		/* source.input reads the used families. */
 	HtableSource *all_source;	/* Another source of the same kind, which reads the missing keys from all families. */
 	MemoryContext window_context;
+	bool		may_name_columns;
 
 	/* State of the current read.  Keys are numbered in the order of their rows. */
+	bool		is_key_list;	/* The read is a list of keys without a filter on cells. */
 	bool		is_active;		/* If false, the input reads all that was requested. */
 	rc_read		all;			/* The read as it was requested. */
 	size_t		next_key;
@@ -38,11 +46,73 @@ typedef struct UsedFamiliesStage
 	const rc_row *other_row;	/* The next row of all_source, if it has been fetched. */
 } UsedFamiliesStage;
 
+static bool
+reads_row_marker(const HtableMapping *mapping)
+{
+	return mapping->has_marker && htable_mapping_reads_family(mapping, mapping->marker_family);
+}
+
+/*
+ * A filter hides the width of the rows from the scan, so only the statistics can show it.  Without them, a map counts
+ * as large if a row marker spares rows without the columns their second read.
+ */
+static bool
+may_have_large_map(const HtableMapping *mapping)
+{
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		int32		width;
+
+		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_MAP &&
+			((width = get_attavgwidth(mapping->relid, i + 1)) == 0 ? reads_row_marker(mapping) :
+			 width >= MIN_BYTES_OF_LARGE_MAP))
+			return true;
+	}
+	return false;
+}
+
+/* Can an UPDATE do without the cells that it does not decode?  A new row key needs them, and a row must keep a cell. */
+static bool
+update_needs_no_other_cells(const HtableMapping *mapping, const HtableTargetRel *target)
+{
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		if (bms_is_member(mapping->keys[i].column->attnum, target->written))
+			return false;
+	}
+	return target->operation == CMD_UPDATE && (target->read != NULL || mapping->has_marker) &&
+		!htable_may_be_phoenix_table(mapping);
+}
+
+bool
+htable_scan_may_name_columns(const HtableScanDesc *desc)
+{
+	const HtableMapping *mapping = desc->mapping;
+	const HtableDecoder *decoder = desc->decoder;
+	HtableMarkerRule rule = intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
+
+	if ((rule != HTABLE_MARKER_FAMILIES && rule != HTABLE_MARKER_FILTER && rule != HTABLE_MARKER_TIMES) ||
+		!htable_plan_flag(desc, HTABLE_PRIVATE_POINTS) || !htable_enable_projection ||
+		!mapping->options->can->has_servers || mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0 ||
+		decoder->want_timestamp || decoder->nwanted + decoder->nmaps == 0 ||
+		(desc->pending != NULL && decoder->nmaps > 0))
+		return false;
+	for (int i = 0; i < decoder->nmaps; i++)
+	{
+		if (decoder->maps[i].column->nkeys <= 0)
+			return false;
+	}
+	return (htable_has_row_hint(mapping->relid, HTABLE_HINT_WIDE_ROWS) ||
+			(rule != HTABLE_MARKER_FAMILIES && may_have_large_map(mapping))) &&
+		(decoder->target == NULL || update_needs_no_other_cells(mapping, decoder->target));
+}
+
 static void
 used_families_stage_begin(HtableSource *source)
 {
 	UsedFamiliesStage *stage = (UsedFamiliesStage *) source;
 
+	stage->may_name_columns = htable_scan_may_name_columns(source->desc);
 	stage->all_source = htable_stage_create(source->input->ops, source->desc, NULL);
 	stage->window_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw rows of used families",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -52,21 +122,35 @@ static bool
 used_families_stage_open(HtableSource *source, HtableRequest *request)
 {
 	UsedFamiliesStage *stage = (UsedFamiliesStage *) source;
+	const HtableScanDesc *desc = source->desc;
 	const rc_read *read = &request->read;
+	bool		names_columns = stage->may_name_columns &&
+		!htable_has_row_hint(desc->mapping->relid, HTABLE_HINT_ABSENT_KEYS);
 	HtableRequest first;
 
 	/* A key whose row fails a filter would be missing, too, and be read twice. */
-	stage->is_active = read->nranges >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES && request->test == NULL &&
-		read->ncolumns > source->desc->used.n && read->columns[0].any_qualifier && htable_read_is_key_list(read);
+	stage->is_key_list = request->test == NULL && htable_read_is_key_list(read);
+	stage->is_active = stage->is_key_list &&
+		(names_columns || (desc->used.n > 0 && read->nranges >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES &&
+						   read->ncolumns > desc->used.n && read->columns[0].any_qualifier));
+	stage->all = *read;
+	stage->next_key = stage->window_end = stage->rows_returned = 0;
 	if (!stage->is_active)
 		return htable_source_open(source->input, request);
 	first = *request;
-	first.read.any_order = false;
-	stage->all = first.read;
-	stage->next_key = stage->window_end = stage->rows_returned = 0;
+	first.read.any_order = stage->all.any_order = false;
 	stage->used_row = NULL;
 	stage->input_ended = false;
-	htable_columnset_select_families(&first.read, source->desc->used);
+	if (names_columns)
+	{
+		/* Most rows have the row marker, even if they lack the other columns. */
+		first.read.filter = (rc_bytes) {NULL, 0};
+		htable_columnset_fill(&first.read, desc->mapping,
+							  reads_row_marker(desc->mapping) ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_CLAUSE,
+							  desc->decoder->attnos, 0, NULL, htable_session_host(desc->connection));
+	}
+	else
+		htable_columnset_select_families(&first.read, desc->used);
 	return htable_source_open(source->input, &first);
 }
 
@@ -163,13 +247,10 @@ fetch_row_of_window(UsedFamiliesStage *stage)
 }
 
 static bool
-used_families_stage_next_row(HtableSource *source, HtableSourceRow *row)
+fetch_next_row(UsedFamiliesStage *stage, HtableSourceRow *row)
 {
-	UsedFamiliesStage *stage = (UsedFamiliesStage *) source;
 	const rc_row *found = NULL;
 
-	if (!stage->is_active)
-		return htable_source_next(source->input, row);
 	if (stage->all.limit > 0 && stage->rows_returned == stage->all.limit)
 		return false;
 	for (; found == NULL && stage->next_key < stage->all.nranges; stage->next_key++)
@@ -183,9 +264,22 @@ used_families_stage_next_row(HtableSource *source, HtableSourceRow *row)
 		if (found == NULL)
 			found = fetch_row_of_window(stage);
 	}
-	stage->rows_returned += found != NULL;
 	row->cells = found;
 	return found != NULL;
+}
+
+/* An absent key takes two reads, so columns are named only while most keys have rows. */
+static bool
+used_families_stage_next_row(HtableSource *source, HtableSourceRow *row)
+{
+	UsedFamiliesStage *stage = (UsedFamiliesStage *) source;
+	bool		found = stage->is_active ? fetch_next_row(stage, row) : htable_source_next(source->input, row);
+
+	stage->rows_returned += found;
+	if (stage->may_name_columns && stage->is_key_list && row->awaited == NULL && (found || stage->all.limit == 0))
+		htable_set_row_hint(source->desc->mapping->relid, HTABLE_HINT_ABSENT_KEYS,
+							!found && 2 * stage->rows_returned < stage->all.nranges);
+	return found;
 }
 
 static void

@@ -74,9 +74,8 @@ htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chanc
 			if (pg_prng_double(&pg_global_prng_state) < chance)
 				keys[nchosen++] = keys[i];
 		}
-		rows = htable_read_rows_as_of_command(table->connection, table->mapping, NULL, pending, HTABLE_NEWEST, keys,
-											  nchosen,
-											  &table->stats);
+		rows = htable_read_rows_as_of_command(table->connection, table->mapping, NULL, NIL, pending, HTABLE_NEWEST,
+											  keys, nchosen, &table->stats);
 		MemoryContextSwitchTo(caller);
 		goes_on = n > 0;
 		for (int i = 0; i < nchosen && goes_on; i++)

@@ -80,7 +80,7 @@ try_begin_batch(HtableModify *modify, TupleTableSlot **slots, int n)
 	}
 	qsort(keys, nkeys, sizeof(rc_bytes), htable_bytes_order);
 	arbiter->nrows = (int) qunique(keys, nkeys, sizeof(rc_bytes), htable_bytes_order);
-	arbiter->rows = htable_modify_read(modify, keys, arbiter->nrows);
+	arbiter->rows = htable_modify_read_families(modify, NULL, modify->insert->valued, keys, arbiter->nrows);
 	/* A writer that does not lock the old values may have changed a row before it was reserved. */
 	for (int i = 0; i < n && !modify->insert->skips; i++)
 	{

@@ -143,6 +143,7 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 		insert->looks_later = applies(insert, "No Deferred Unique Check", deferral_obstacle(modify, on_conflict));
 	if (on_conflict != ONCONFLICT_NONE)
 	{
+		htable_batch_bytes_begin(outerPlanState(state));
 		insert->float_keys = htable_float_key_columns(mapping);
 		htable_arbiter_begin(modify, plan);
 	}
@@ -171,8 +172,9 @@ htableGetForeignModifyBatchSize(ResultRelInfo *relinfo)
 		relinfo->ri_projectReturning != NULL || relinfo->ri_WithCheckOptions != NIL ||
 		(relinfo->ri_TrigDesc != NULL && relinfo->ri_TrigDesc->trig_insert_before_row))
 		return 1;
-	/* Core buffers so many rows whatever their size, so this does not grow with the servers. */
-	return modify->mapping->options->batch_size > 0 ? modify->mapping->options->batch_size : HTABLE_LEAST_BATCH;
+	/* Core allocates a slot for each row, so this does not grow with the servers. */
+	return modify->mapping->options->batch_size > 0 ? modify->mapping->options->batch_size :
+		htable_batch_size_for_stored_rows(modify, HTABLE_LEAST_BATCH);
 }
 
 /* ---- sending ---- */
@@ -553,6 +555,8 @@ htableExecForeignBatchInsert(EState *estate, ResultRelInfo *relinfo, TupleTableS
 	HtableModify *modify = relinfo->ri_FdwState;
 	int			kept = 0;
 
+	/* batch_bytes.c may have lowered it for this batch. */
+	relinfo->ri_BatchSize = htableGetForeignModifyBatchSize(relinfo);
 	for (int i = 0; i < *nslots && modify->insert->float_keys != NIL; i++)
 		htable_float_key_check(modify, slots[i]);
 	if (modify->insert->conflict != NULL || modify->insert->arbiter != NULL)

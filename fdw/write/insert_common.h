@@ -22,6 +22,7 @@ struct HtableInsert
 	bool		stamps;			/* RETURNING shows the timestamp, so the statement must choose it. */
 	HtableConflict *conflict;	/* state of ON CONFLICT DO UPDATE; NULL without it, or if rows are written unread */
 	HtableArbiter *arbiter;		/* NULL unless ON CONFLICT handles conflicts in unique indexes */
+	List	   *valued;			/* The qualifiers whose values DO UPDATE fetches; NIL if it fetches all. */
 	List	   *spelled;		/* columns whose stored bytes an upsert reads, to keep them if the value is unchanged */
 	bool		once;			/* DO UPDATE writes rows without reading them, so a row key may occur only once. */
 	int			lock_modes;		/* row lock modes of a DO UPDATE that writes rows without reading them */
@@ -231,5 +232,13 @@ extern void htable_insert_versions(HtableModify *modify, const int *order, int n
 
 /* Are the versions or cells of one HBase row sent as a single change?  True if they need no conditions. */
 extern bool htable_insert_is_one_change(const HtableModify *modify);
+
+/* ---- batch_bytes.c ---- */
+
+/* Makes the executor end the batches of this INSERT's subplan early if their rows are large. */
+extern void htable_batch_bytes_begin(PlanState *subplan);
+
+/* Lowers the size of a batch if the statistics show that the rows which it reads are large. */
+extern int	htable_batch_size_for_stored_rows(const HtableModify *modify, int size);
 
 #endif							/* HTABLE_INSERT_H */

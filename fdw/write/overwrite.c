@@ -64,6 +64,9 @@ make_put_condition(const HtableDirect *direct, const rc_mutation *put)
 		};
 	if (direct->test != NULL)
 		all[n++] = htable_filterplan_build(direct->test, hooks);
+	else if (htable_enable_projection)
+		all[n++] = rc_filter_qualifier_prefixes(hooks,
+												(rc_bytes[]) {mapping->marker_qualifier, direct->column->qualifier}, 2);
 	if (put->ncells > 1)
 		all[n++] = rc_filter_column_exists(hooks, mapping->marker_family, mapping->marker_qualifier, true);
 	all[n++] = rc_filter_of_one_time(hooks, direct->column->family, direct->column->qualifier);

@@ -258,11 +258,11 @@ htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int
 }
 
 rc_row *
-htable_modify_read_families(const HtableModify *modify, const rc_net_families *used, const rc_bytes *row_keys,
-							int nkeys)
+htable_modify_read_families(const HtableModify *modify, const rc_net_families *used, List *valued,
+							const rc_bytes *row_keys, int nkeys)
 {
 	return htable_read_rows_as_of_command(modify->apply->connection, modify->mapping,
-										  nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES ? used : NULL,
+										  nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES ? used : NULL, valued,
 										  htable_route_pending(modify), HTABLE_NEWEST, row_keys, nkeys,
 										  &modify->apply->lookups);
 }
@@ -270,7 +270,7 @@ htable_modify_read_families(const HtableModify *modify, const rc_net_families *u
 rc_row *
 htable_modify_read(const HtableModify *modify, const rc_bytes *row_keys, int nkeys)
 {
-	return htable_modify_read_families(modify, NULL, row_keys, nkeys);
+	return htable_modify_read_families(modify, NULL, NIL, row_keys, nkeys);
 }
 
 /*

@@ -65,7 +65,7 @@ read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 		(void) htable_get_net_change_of_row(pending, key, before, &net);
 	if (net.nversions > 0 || modify->mapping->row_ttl > 0)
 		whole.max_versions = RC_ALL_VERSIONS;
-	row.stored = *htable_read_rows_as_of_command(modify->apply->connection, &whole, NULL, NULL, before, &key,
+	row.stored = *htable_read_rows_as_of_command(modify->apply->connection, &whole, NULL, NIL, NULL, before, &key,
 												 1, &modify->apply->lookups);
 	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &net, &row.stored,
 																	&all_families, 1, 0, PG_INT64_MAX, &row.alive));

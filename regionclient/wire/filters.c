@@ -27,6 +27,9 @@
 /* RandomRowFilter.chance, a float */
 #define CHANCE				1
 
+/* MultipleColumnPrefixFilter.sorted_prefixes */
+#define PREFIX				1
+
 /*
  * What stands for a value in a MOB family: its length, as an int, and the name of
  * a file (MobFileName: two numbers of 32 hexadecimal digits, a date between them).
@@ -59,6 +62,7 @@ typedef enum filter_kind
 	NTH_COLUMN,
 	TIMESTAMPS,
 	RANDOM_ROWS,
+	PREFIXES,
 	ENCODED,
 	SKIP,
 	LIST
@@ -80,6 +84,7 @@ static const char *const java_classes[] = {
 	[NTH_COLUMN] = JAVA_FILTER("ColumnPaginationFilter"),
 	[TIMESTAMPS] = JAVA_FILTER("TimestampsFilter"),
 	[RANDOM_ROWS] = JAVA_FILTER("RandomRowFilter"),
+	[PREFIXES] = JAVA_FILTER("MultipleColumnPrefixFilter"),
 	[SKIP] = JAVA_FILTER("SkipFilter"),
 	[LIST] = JAVA_FILTER("FilterList"),
 };
@@ -90,8 +95,8 @@ struct rc_filter
 	filter_kind kind;
 	rc_compare	op;				/* FAMILY, QUALIFIER, CELL, COLUMN_* */
 	rc_bytes	operand;		/* FAMILY, QUALIFIER, CELL, COLUMN_VALUE, COLUMN_PREFIX, *_PATTERN;
-								 * TIMESTAMPS: their varints; RANDOM_ROWS: its message; ENCODED: its envelope;
-								 * our copy */
+								 * TIMESTAMPS: their varints; RANDOM_ROWS, PREFIXES: its message;
+								 * ENCODED: its envelope; our copy */
 	rc_bytes	family;			/* CELL, COLUMN_*, ONE_TIME; our copy */
 	rc_bytes	qualifier;		/* likewise */
 	bool		filter_if_missing;	/* COLUMN_* */
@@ -328,6 +333,29 @@ rc_filter_timestamps(const rc_host *host, const int64_t *times, size_t n)
 }
 
 rc_filter *
+rc_filter_qualifier_prefixes(const rc_host *host, const rc_bytes *prefixes, size_t n)
+{
+	rc_filter  *filter = NULL;
+	rc_buf		message;
+
+	rc_buf_init(&message, host);
+	for (size_t i = 0; i < n; i++)
+	{
+		size_t		first = 0;
+
+		/* the server refuses a repeated prefix */
+		while (!rc_bytes_equal(prefixes[first], prefixes[i]))
+			first++;
+		if (first == i)
+			rc_field_put_bytes(&message, PREFIX, prefixes[i]);
+	}
+	if (!message.failed)
+		filter = compare_new(host, PREFIXES, RC_EQUAL, rc_buf_bytes(&message));
+	rc_buf_free(&message);
+	return filter;
+}
+
+rc_filter *
 rc_filter_random_rows(const rc_host *host, float chance)
 {
 	uint8_t		message[5] = {CHANCE << 3 | RC_FIELD_FIXED32};
@@ -551,6 +579,7 @@ put_filter(const rc_filter *filter, rc_buf *out, int depth)
 			rc_field_put_bytes(&body, PACKED_TIMESTAMPS, filter->operand);
 			break;
 		case RANDOM_ROWS:
+		case PREFIXES:
 			rc_buf_put(&body, filter->operand.data, filter->operand.len);
 			break;
 		case ENCODED:

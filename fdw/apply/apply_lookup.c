@@ -1,0 +1,269 @@
+/*
+ * apply_lookup.c
+ *		Chooses what the lookup of changed rows reads: the parts of the rows that the changes depend on.
+ */
+#include "apply.h"
+
+#include "access/relation.h"
+
+/*
+ * Versions per column in the lookup of a large DELETE.  HBase takes longer to skip a few versions than to send
+ * their timestamps.
+ */
+#define DELETE_LOOKUP_MAX_VERSIONS	4
+
+bool
+htable_change_relies_on_stored_row(const rc_netrow *net)
+{
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		if (net->cells[i].value.data == NULL && net->cells[i].timestamp < 0)
+			return true;
+	}
+	return rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied);
+}
+
+bool
+htable_change_compares_values(const rc_netrow *net)
+{
+	for (size_t i = 0; i < net->ncompared; i++)
+	{
+		if (net->compared[i].value.data != NULL)
+			return true;
+	}
+	for (size_t i = 0; i < net->nversions; i++)
+	{
+		if (net->versions[i].compared && net->versions[i].seen.data != NULL)
+			return true;
+	}
+	return false;
+}
+
+int64
+htable_earliest_explicit_timestamp(const rc_netrow *net)
+{
+	int64		earliest = PG_INT64_MAX;
+
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		if (net->cells[i].timestamp >= 0)
+			earliest = Min(earliest, net->cells[i].timestamp);
+	}
+	return earliest;
+}
+
+/* A set of family names or qualifiers.  If it overflows, `all` is set, and it stands for all names. */
+typedef struct NameSet
+{
+	rc_bytes	names[HTABLE_MAX_GUARDED_COLUMNS];
+	int			n;
+	bool		all;
+} NameSet;
+
+static void
+add_name_to_set(NameSet *set, rc_bytes name)
+{
+	for (int i = 0; i < set->n && !set->all; i++)
+	{
+		if (rc_bytes_equal(set->names[i], name))
+			return;
+	}
+	set->all = set->all || set->n == lengthof(set->names);
+	if (!set->all)
+		set->names[set->n++] = name;
+}
+
+static void
+add_families_to_set(NameSet *set, const rc_net_families *families)
+{
+	set->all = set->all || families->all;
+	for (size_t i = 0; i < families->n; i++)
+		add_name_to_set(set, families->names[i]);
+}
+
+/*
+ * Adds the families and qualifiers that a change concerns.  The rest of the row may be large, or hidden from the
+ * user.
+ */
+static void
+collect_families_and_qualifiers(const rc_netrow *net, NameSet *families, NameSet *qualifiers)
+{
+	qualifiers->all = qualifiers->all || rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied) ||
+		net->nversions > 0;
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		add_name_to_set(families, net->cells[i].family);
+		add_name_to_set(qualifiers, net->cells[i].qualifier);
+	}
+	for (size_t i = 0; i < net->nversions; i++)
+		add_name_to_set(families, net->versions[i].family);
+	for (size_t i = 0; i < net->ncompared; i++)
+		add_name_to_set(families, net->compared[i].family);
+	for (size_t i = 0; i < net->nexists; i++)
+		add_families_to_set(families, &net->exists[i]);
+	for (size_t i = 0; i < net->nscopes; i++)
+		add_families_to_set(families, &(rc_net_families) {net->scopes[i].family.len == 0, &net->scopes[i].family, 1});
+	add_families_to_set(families, &net->absent);
+	add_families_to_set(families, &net->emptied);
+}
+
+bool
+htable_change_uses_family(const rc_netrow *net, rc_bytes family)
+{
+	NameSet		families = {.n = 0};
+
+	collect_families_and_qualifiers(net, &families, &(NameSet) {.all = true});
+	return rc_netrow_has_family(&(rc_net_families) {families.all, families.names, families.n}, family);
+}
+
+HtableMultiGet
+htable_make_get_for_changes(const HtableApply *apply, List *rows)
+{
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
+	NameSet	   *families = palloc0(sizeof(NameSet));
+	NameSet	   *qualifiers = palloc0(sizeof(NameSet));
+	bool		has_versions = false;
+	ListCell   *lc;
+
+	foreach(lc, rows)
+	{
+		const HtableRowChange *row = lfirst(lc);
+
+		keys[foreach_current_index(lc)] = row->key;
+		has_versions |= row->net.nversions > 0;
+		collect_families_and_qualifiers(&row->net, families, qualifiers);
+	}
+	qsort(families->names, families->n, sizeof(rc_bytes), htable_bytes_order);
+	return (HtableMultiGet) {
+		.connection = apply->connection,
+		.table_name = apply->table_name,
+		.families = families->names,
+		.nfamilies = families->all ? 0 : families->n,
+		.qualifiers = qualifiers->names,
+		.nqualifiers = qualifiers->all ? 0 : qualifiers->n,
+		.keys = keys,
+		.nkeys = list_length(rows),
+		.max_versions = has_versions ? RC_ALL_VERSIONS : 1,
+		.cache_blocks = true,
+		.options = &htable_session_options(apply->connection)->tables,
+		.ctx = rows
+	};
+}
+
+/*
+ * Returns the families that changes write or compare, if they need the others only to prove that their rows exist, and
+ * any cell of these families proves that, too.  Otherwise the result names no family.  The conditions of the listed
+ * kinds of changes name a column, so HBase cannot give their puts the timestamp of a cell that was not read.
+ */
+static rc_net_families
+families_used_by_changes(const HtableMultiGet *get, List *rows)
+{
+	const rc_net_families none = {.n = 0};
+	NameSet	   *used = palloc0(sizeof(NameSet));
+	ListCell   *lc;
+
+	foreach(lc, rows)
+	{
+		const HtableRowChange *row = lfirst(lc);
+		rc_netrow	net = row->net;
+
+		if (row->refusals > 0 || row->one_cell || net.nscopes > 0 || net.nversions > 0 || net.nexists != 1 ||
+			net.exists->n != (size_t) get->nfamilies || (net.ncompared > 0 && !htable_change_compares_values(&net)))
+			return none;
+		net.nexists = 0;
+		collect_families_and_qualifiers(&net, used, &(NameSet) {.all = true});
+	}
+	qsort(used->names, used->n, sizeof(rc_bytes), htable_bytes_order);
+	return used->n < get->nfamilies ? (rc_net_families) {.names = used->names,.n = used->n} : none;
+}
+
+void
+htable_describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first)
+{
+	Relation	rel;
+
+	get->expected = first->net.nexists > 0 ? RC_EXPECT_PRESENT :
+		rc_netrow_has_any_family(&first->net.absent) ? RC_EXPECT_ABSENT : RC_EXPECT_UNKNOWN;
+	if (get->nkeys < RC_MIN_KEYS_TO_SCAN || !OidIsValid(first->relid) ||
+		(rel = try_relation_open(first->relid, AccessShareLock)) == NULL)
+		return;
+	if (rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE)
+		get->mapping = htable_mapping_without_domains(rel);
+	relation_close(rel, NoLock);
+}
+
+/*
+ * Returns the qualifiers that changes compare or write, if the lookup should strip all other values because a statement
+ * has found them large.  Otherwise returns NIL.
+ */
+static List *
+qualifiers_beside_large_values(const List *rows)
+{
+	NameSet    *used = palloc0(sizeof(NameSet));
+	List	   *qualifiers = NIL;
+	const ListCell *lc;
+
+	if (!htable_enable_projection ||
+		!htable_has_row_hint(((HtableRowChange *) linitial(rows))->relid, HTABLE_HINT_LARGE_VALUES))
+		return NIL;
+	foreach(lc, rows)
+	{
+		const HtableRowChange *row = lfirst(lc);
+
+		if (row->one_cell || row->net.nversions > 0 || row->net.nscopes > 0)
+			return NIL;
+		for (size_t i = 0; i < row->net.ncompared; i++)
+			add_name_to_set(used, row->net.compared[i].qualifier);
+		for (size_t i = 0; i < row->net.ncells && row->net.nexists > 0; i++)
+			add_name_to_set(used, row->net.cells[i].qualifier);
+	}
+	for (int i = 0; i < used->n && used->n <= HTABLE_MAX_KEPT_VALUES + 1; i++)
+		qualifiers = lappend(qualifiers, &used->names[i]);
+	return qualifiers;
+}
+
+/* Rows that only put cells are written even if HBase denies their lookup. */
+HtableColumnLookup *
+htable_make_column_lookup(const HtableApply *apply, List *rows)
+{
+	HtableColumnLookup *lookup = palloc_object(HtableColumnLookup);
+	HtableMultiGet *get = &lookup->get;
+	bool		needs_old_entries = false;
+	bool		needs_all_values = false;
+	ListCell   *lc;
+
+	*lookup = (HtableColumnLookup) {htable_make_get_for_changes(apply, rows), PG_INT64_MAX};
+	get->raw = get->no_values = true;
+	get->max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_MIN_ROWS_TO_USE_ENDPOINT ?
+		DELETE_LOOKUP_MAX_VERSIONS : 1;
+	get->denied = &lookup->denied;
+	foreach(lc, rows)
+	{
+		HtableRowChange *row = lfirst(lc);
+
+		row->current.ncells = 0;
+		needs_old_entries |= htable_change_affects_indexes(apply->indexes, &row->net) &&
+			!rc_netrow_has_any_family(&row->net.absent);
+		lookup->earliest = Min(lookup->earliest, htable_earliest_explicit_timestamp(&row->net));
+		if (htable_change_compares_values(&row->net) || (row->one_cell && row->net.nexists > 0))
+			get->no_values = false;
+		if (!get->no_values || row->net.ncells > 0)
+			get->max_versions = 1;
+		if (htable_change_relies_on_stored_row(&row->net))
+			get->denied = NULL;
+		if (htable_index_writes_check_row(apply->phoenix, row->key, &row->net, NULL))
+		{
+			get->no_values = false;
+			get->nfamilies = 0;
+			needs_all_values = true;
+		}
+	}
+	if (!get->no_values && !needs_all_values && (get->but_values_of = qualifiers_beside_large_values(rows)) != NIL)
+		get->no_values = true;
+	htable_describe_rows_of_lookup(get, linitial(rows));
+	if (get->nfamilies > 1 && htable_enable_projection && get->nkeys > 1)
+		get->used = families_used_by_changes(get, rows);
+	if (needs_old_entries)
+		htable_indexes_widen_lookup(apply->indexes, get);
+	return lookup;
+}

@@ -1,0 +1,90 @@
+/*
+ * batch_bytes.c
+ *		Bounds the bytes of the rows that PostgreSQL buffers for a batch of INSERT ... ON CONFLICT.
+ *
+ * The executor buffers ri_BatchSize rows of any size, and hands them over when the next row finds the buffer full.  So
+ * the subplan is wrapped, and lowers ri_BatchSize to the buffered rows once they are large.
+ */
+#include "insert_common.h"
+
+#include "access/detoast.h"
+#include "executor/executor.h"
+#include "optimizer/plancat.h"
+
+/* A batch ends after this many bytes.  Its lookup and its changes take several times as much memory. */
+#define MAX_BATCH_BYTES	(4 * 1024 * 1024)
+
+/* State of one ModifyTable. */
+typedef struct BatchBytes
+{
+	dlist_node	node;
+	PlanState  *subplan;
+	ExecProcNodeMtd next_row;	/* The subplan's own function. */
+	Size		bytes;			/* Size of the variable-length values since the batches were last ended. */
+} BatchBytes;
+
+/* The running statements, the innermost first. */
+static dlist_head statements = DLIST_STATIC_INIT(statements);
+
+static TupleTableSlot *
+next_measured_row(PlanState *subplan)
+{
+	BatchBytes *batch = dlist_head_element(BatchBytes, node, &statements);
+	TupleTableSlot *slot;
+	ListCell   *lc;
+
+	while (batch->subplan != subplan)
+		batch = dlist_container(BatchBytes, node, dlist_next_node(&statements, &batch->node));
+	slot = batch->next_row(subplan);
+	if (TupIsNull(slot))
+		return slot;
+	slot_getallattrs(slot);
+	for (int i = 0; i < slot->tts_nvalid; i++)
+	{
+		if (!slot->tts_isnull[i] && TupleDescAttr(slot->tts_tupleDescriptor, i)->attlen == -1)
+			batch->bytes += toast_raw_datum_size(slot->tts_values[i]);
+	}
+	if (batch->bytes <= MAX_BATCH_BYTES)
+		return slot;
+	batch->bytes = 0;
+	foreach(lc, subplan->state->es_insert_pending_result_relations)
+	{
+		ResultRelInfo *relinfo = lfirst(lc);
+
+		/* With a size of 1, the next row would overtake the buffered one. */
+		if (htable_is_ours(relinfo->ri_FdwRoutine))
+			relinfo->ri_BatchSize = Max(relinfo->ri_NumSlots, 2);
+	}
+	return slot;
+}
+
+static void
+forget_statement(void *batch)
+{
+	dlist_delete(&((BatchBytes *) batch)->node);
+}
+
+void
+htable_batch_bytes_begin(PlanState *subplan)
+{
+	MemoryContext context = subplan->state->es_query_cxt;
+	BatchBytes *batch;
+
+	if (subplan->ExecProcNodeReal == next_measured_row)
+		return;
+	batch = MemoryContextAlloc(context, sizeof(BatchBytes));
+	*batch = (BatchBytes) {.subplan = subplan,.next_row = subplan->ExecProcNodeReal};
+	htable_at_reset(context, forget_statement, batch);
+	dlist_push_head(&statements, &batch->node);
+	ExecSetExecProcNode(subplan, next_measured_row);
+}
+
+int
+htable_batch_size_for_stored_rows(const HtableModify *modify, int size)
+{
+	const HtableInsert *insert = modify->insert;
+
+	if ((insert->conflict == NULL && insert->arbiter == NULL) || insert->valued != NIL)
+		return size;
+	return Min(size, 2 + MAX_BATCH_BYTES / Max(get_relation_data_width(modify->mapping->relid, NULL), 1));
+}
