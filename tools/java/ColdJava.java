@@ -159,7 +159,7 @@ final class ColdJava extends BenchSide {
 
     /** Returns the small columns of the rows that exist.  Only keys without them are looked up in the blob family. */
     private List<Result> get(List<byte[]> keys) throws IOException {
-        boolean isWide = table.getName().getNameAsString().endsWith("wide");
+        boolean isWide = table.getName().getNameAsString().matches("cold_(wide|bodies)");
         List<Result> rows = new ArrayList<>(Arrays.asList(table.get(map(keys,
             key -> isWide ? new Get(key).addColumn(SMALL, A).addColumn(SMALL, N) : new Get(key).addFamily(SMALL)))));
         if (isWide || ColdTables.hasBlobs(table.getName())) {

@@ -41,6 +41,7 @@ final class ColdTables {
     private static final int OVERLAPPING_FILES = 5;
     private static final int TEXT_BYTES = 96;
     private static final int BLOB_BYTES = 70_000;
+    private static final int BODY_BYTES = 100_000;
     private static final int WIDE_CELLS = 20_000;
     private static final int DAYS = 8;
     private static final long DAY_MS = 86_400_000;
@@ -102,6 +103,9 @@ final class ColdTables {
         if (hasBlobs(name)) {
             return put.addColumn(SMALL, A, Bytes.toBytes("s" + number % 100))
                 .addColumn(LARGE, BODY, text(number, BLOB_BYTES));
+        }
+        if (kind(name).equals("bodies")) {
+            put.addColumn(SMALL, BODY, text(number, BODY_BYTES));
         }
         for (int i = kind(name).equals("wide") ? WIDE_CELLS : 0; i > 0; i--) {
             put.addColumn(SMALL, Bytes.toBytes("u" + i), text(i, TEXT_BYTES / 4));

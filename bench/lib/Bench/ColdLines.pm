@@ -21,7 +21,7 @@ sub sizes
 {
 	my ($rows) = @_;
 	return (events => $rows, salted => int($rows / 2), days => int($rows * 0.27), queue => 31 * int($rows / 100),
-		docs => 1000, mob => 600, wide => KEY_SETS);
+		docs => 1000, bodies => 1000, mob => 600, wide => KEY_SETS);
 }
 
 # Returns the declaration of the foreign table "t" for a line.
@@ -155,13 +155,21 @@ sub docs
 		map { line("docs: DELETE 50, $_", "DELETE FROM t $LISTED", 'delete', $keys, mode => $_) } @MODES[ 0, 1 ]);
 }
 
+sub bodies
+{
+	my ($rows) = @_;
+	my $keys = spread(50, $rows);
+	return map { +{ %$_, columns => "$KEY, $CELLS, body text", setup => 'ANALYZE t' } }
+		lookup('bodies: small columns, 50 keys', $keys), in_each_mode('bodies: UPDATE 50', $ADD, 'add', $keys);
+}
+
 # Returns all lines.  The queries of a table precede its writes.
 sub all
 {
 	my (%rows) = @_;
 	my $deleted = $rows{queue} / 31 * 30;
 	return (
-		events($rows{events}), salted($rows{salted}), days(), docs($rows{docs}),
+		events($rows{events}), salted($rows{salted}), days(), docs($rows{docs}), bodies($rows{bodies}),
 		line('mob: count(*)', 'SELECT count(*) FROM t', 'count'),
 		line('mob: ANALYZE', 'ANALYZE t', 'scan'),
 		lookup('wide: one key', fixed(key(1))),
