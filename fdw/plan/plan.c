@@ -624,8 +624,7 @@ rule_for_changed_rows(const PlannerInfo *root, const RelOptInfo *rel, List *targ
 		return HTABLE_MARKER_FAMILIES;
 	*wanted = read;
 	rule = operation == CMD_UPDATE ? htable_columns_family_rule(rel, deciding, read) : HTABLE_MARKER_FAMILIES;
-	return rule == HTABLE_MARKER_FAMILIES && htable_target_omits_values(mapping, operation, read) ?
-		HTABLE_MARKER_TIMES : rule;
+	return rule == HTABLE_MARKER_FAMILIES && htable_target_omits_values(mapping, read) ? HTABLE_MARKER_TIMES : rule;
 }
 
 /* Returns columns whose families are about those that region servers read for a scan. */

@@ -460,7 +460,7 @@ extern bool htable_target_wants_times_only(List *planned, Bitmapset *wanted,
 extern Bitmapset *htable_target_columns_of_delete(List *planned, const HtableMapping *mapping);
 
 /* Should a write that needs only the columns `read` have HBase strip the other values, because they are large? */
-extern bool htable_target_omits_values(const HtableMapping *mapping, CmdType operation, const Bitmapset *read);
+extern bool htable_target_omits_values(const HtableMapping *mapping, const Bitmapset *read);
 
 /* ---- lookup_plan.c: inner scans of batched lookup joins ---- */
 

@@ -291,12 +291,9 @@ has_cells(const HtableColumn *column)
 	return column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP;
 }
 
-/*
- * The filter that strips values takes the server time for each cell, and tests it for each column that is read.  An
- * UPDATE also omits a map without statistics, since it can then seek past its cells (used_families.c).
- */
+/* The filter that strips values takes the server time for each cell, and tests it for each column that is read. */
 bool
-htable_target_omits_values(const HtableMapping *mapping, CmdType operation, const Bitmapset *read)
+htable_target_omits_values(const HtableMapping *mapping, const Bitmapset *read)
 {
 	int			unread_bytes = 0;
 	int			nread = 0;
@@ -311,13 +308,7 @@ htable_target_omits_values(const HtableMapping *mapping, CmdType operation, cons
 		if (column == NULL || (column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP))
 			continue;
 		if (!bms_is_member(i + 1, read))
-		{
-			int32		width = get_attavgwidth(mapping->relid, i + 1);
-
-			if (width == 0 && column->kind == HTABLE_COLUMN_MAP && operation == CMD_UPDATE)
-				width = HTABLE_MIN_BYTES_OF_LARGE_VALUES;
-			unread_bytes += Min(width, HTABLE_MIN_BYTES_OF_LARGE_VALUES);
-		}
+			unread_bytes += Min(get_attavgwidth(mapping->relid, i + 1), HTABLE_MIN_BYTES_OF_LARGE_VALUES);
 		else if (column->kind == HTABLE_COLUMN_MAP || ++nread > HTABLE_MAX_KEPT_VALUES)
 			return false;
 	}
@@ -356,7 +347,7 @@ columns_of_used_families(const HtableMapping *mapping, const Bitmapset *compared
 			read = bms_add_member(read, i + 1);
 	}
 	read = bms_add_members(read, needed);
-	if (htable_target_omits_values(mapping, CMD_UPDATE, needed) && new_row_needs_no_other_cells(mapping) &&
+	if (htable_target_omits_values(mapping, needed) && new_row_needs_no_other_cells(mapping) &&
 		reads_family_of_marker(mapping, needed))
 		return needed;
 	if (mapping->nfamilies < 2)
@@ -459,7 +450,7 @@ htable_target_columns_of_delete(List *planned, const HtableMapping *mapping)
 			(mapping->columns[i]->kind == HTABLE_COLUMN_KEY || list_member_int(lsecond(planned), i + 1)))
 			read = bms_add_member(read, i + 1);
 	}
-	return htable_target_omits_values(mapping, CMD_DELETE, read) ? read : NULL;
+	return htable_target_omits_values(mapping, read) ? read : NULL;
 }
 
 /* ---- running ahead of the writes ---- */

@@ -82,7 +82,7 @@ htable_conflict_batches(const HtableConflict *on_conflict_state)
 static List *
 qualifiers_with_values(const HtableMapping *mapping, const Bitmapset *read)
 {
-	if (read == NULL || !htable_target_omits_values(mapping, CMD_UPDATE, read))
+	if (read == NULL || !htable_target_omits_values(mapping, read))
 		return NIL;
 	htable_set_row_hint(mapping->relid, HTABLE_HINT_LARGE_VALUES, true);
 	return htable_qualifiers_of_columns(mapping,

@@ -97,6 +97,8 @@ SKIP:
 	skip 'conditions have no filters before HBase 2.4', 1 if release_is_before('2.4');
 	cmp_ok(blocks($_), '<', 12, "seeks: $_") for q{UPDATE plain SET note = 'y' WHERE k = 'r2'},
 		q{UPDATE plain SET n = n + length(a) WHERE k = 'r3'}, q{UPDATE buffered SET n = n + 1 WHERE k = 'r4'};
+	$db->do('ANALYZE mapped');
+	cmp_ok(blocks(q{UPDATE mapped SET n = n + length(a) WHERE k = 'r1'}), '<', 12, 'an UPDATE seeks past a large map');
 }
 $db->do($_) for q{UPDATE plain SET note = 'z' WHERE k IN ('absent', 'bare')}, 'BEGIN',
 	q{UPDATE buffered SET a = NULL, n = NULL, note = NULL WHERE k = 'r5'}, q{DELETE FROM buffered WHERE k = 'r6'};
