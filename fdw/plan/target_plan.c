@@ -11,7 +11,6 @@
  * scan itself is asked for the whole row.
  */
 #include "plan.h"
-#include "fdw/phoenix/phoenix.h"
 #include "fdw/source/index.h"
 
 #include "access/sysattr.h"
@@ -298,8 +297,7 @@ htable_target_omits_values(const HtableMapping *mapping, const Bitmapset *read)
 	int			unread_bytes = 0;
 	int			nread = 0;
 
-	if (!htable_enable_projection || mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0 ||
-		htable_may_be_phoenix_table(mapping))
+	if (!htable_enable_projection || mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0)
 		return false;
 	for (int i = 0; i < mapping->natts; i++)
 	{

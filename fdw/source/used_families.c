@@ -71,6 +71,14 @@ may_have_large_map(const HtableMapping *mapping)
 	return false;
 }
 
+/* Phoenix's indexes need the newest timestamp of all cells of a changed row. */
+static bool
+changes_phoenix_table(const HtableScanDesc *desc)
+{
+	return desc->decoder->target != NULL && htable_may_be_phoenix_table(desc->mapping) &&
+		htable_phoenix_definition(desc->connection, desc->mapping->table_name, NULL) != NULL;
+}
+
 /* Can an UPDATE do without the cells that it does not decode?  A new row key needs them, and a row must keep a cell. */
 static bool
 update_needs_no_other_cells(const HtableMapping *mapping, const HtableTargetRel *target)
@@ -80,8 +88,7 @@ update_needs_no_other_cells(const HtableMapping *mapping, const HtableTargetRel 
 		if (bms_is_member(mapping->keys[i].column->attnum, target->written))
 			return false;
 	}
-	return target->operation == CMD_UPDATE && (target->read != NULL || mapping->has_marker) &&
-		!htable_may_be_phoenix_table(mapping);
+	return target->operation == CMD_UPDATE && (target->read != NULL || mapping->has_marker);
 }
 
 bool
@@ -124,7 +131,7 @@ used_families_stage_open(HtableSource *source, HtableRequest *request)
 	UsedFamiliesStage *stage = (UsedFamiliesStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	const rc_read *read = &request->read;
-	bool		names_columns = stage->may_name_columns &&
+	bool		names_columns = stage->may_name_columns && !changes_phoenix_table(desc) &&
 		!htable_has_row_hint(desc->mapping->relid, HTABLE_HINT_ABSENT_KEYS);
 	HtableRequest first;
 

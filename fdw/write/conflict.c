@@ -78,17 +78,6 @@ htable_conflict_batches(const HtableConflict *on_conflict_state)
 	return on_conflict_state->batches;
 }
 
-/* Returns HtableInsert.valued for an UPDATE that reads these columns.  The arbiter also compares unique values. */
-static List *
-qualifiers_with_values(const HtableMapping *mapping, const Bitmapset *read)
-{
-	if (read == NULL || !htable_target_omits_values(mapping, read))
-		return NIL;
-	htable_set_row_hint(mapping->relid, HTABLE_HINT_LARGE_VALUES, true);
-	return htable_qualifiers_of_columns(mapping,
-										bms_union(read, htable_columns_read_for_indexes(mapping, CMD_DELETE, NULL)));
-}
-
 void
 htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *returning)
 {
@@ -120,7 +109,7 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 	htable_change_begin(update, NULL, list_columns_used_by_update(modify, (ModifyTable *) state->ps.plan),
 						returning, NULL);
 	modify->insert->conflict = conflict;
-	modify->insert->valued = qualifiers_with_values(modify->mapping, update->change->target->read);
+	modify->insert->valued = htable_modify_needed_values(modify, update->change->target->read);
 	if (modify->apply == NULL)
 		return;
 	conflict->decoder = htable_unplanned_decoder(modify->mapping, update->change->target->read != NULL ?

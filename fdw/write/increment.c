@@ -271,10 +271,12 @@ static void
 put_sums(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n)
 {
 	HtableIncrement *increment = (HtableIncrement *) direct;
-	rc_net_families used = htable_used_families(direct->modify->mapping, bms_make_singleton(direct->column->attnum));
+	Bitmapset  *read = bms_make_singleton(direct->column->attnum);
+	rc_net_families used = htable_used_families(direct->modify->mapping, read);
 	/* A NULL must leave a cell in some family, and Phoenix's indexes need the row marker. */
 	bool		reads_all = increment->unset || htable_index_writes_by_row(direct->modify->apply->phoenix);
-	const rc_row *rows = htable_modify_read_families(direct->modify, reads_all ? NULL : &used, NIL, keys, n);
+	const rc_row *rows = htable_modify_read_families(direct->modify, reads_all ? NULL : &used,
+													 htable_modify_needed_values(direct->modify, read), keys, n);
 
 	for (int i = 0; i < n; i++)
 	{

@@ -264,6 +264,9 @@ extern HtableMultiGet htable_modify_make_raw_get(const HtableModify *modify, con
 /* Reads the rows of these keys with their values, including the transaction's buffered changes. */
 extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *row_keys, int nkeys);
 
+/* Returns the qualifiers whose values a write of the columns `read` fetches, or NIL if it fetches all. */
+extern List *htable_modify_needed_values(const HtableModify *modify, const Bitmapset *read);
+
 /* Like htable_modify_read, with `used` and `valued` as for htable_read_rows_with_changes. */
 extern rc_row *htable_modify_read_families(const HtableModify *modify, const rc_net_families *used, List *valued,
 										   const rc_bytes *row_keys, int nkeys);

@@ -284,6 +284,11 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 	get.but_values_of = direct->column->codec->canonical &&
 		!(((HtableDirectOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
 		NIL : list_make1((void *) &direct->column->qualifier);
+	if (direct->test != NULL)
+	{
+		get.but_values_of = htable_modify_needed_values(modify, modify->change->target->read);
+		get.no_values = get.but_values_of != NIL;
+	}
 	get.take = save_row_if_it_matches;
 	get.ctx = lookup;
 	states = htable_look_up_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);

@@ -257,6 +257,19 @@ htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int
 	};
 }
 
+/* ON CONFLICT also compares the values of unique indexes. */
+List *
+htable_modify_needed_values(const HtableModify *modify, const Bitmapset *read)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	if (read == NULL || !htable_target_omits_values(mapping, read))
+		return NIL;
+	htable_set_row_hint(mapping->relid, HTABLE_HINT_LARGE_VALUES, true);
+	return htable_qualifiers_of_columns(mapping,
+										bms_union(read, htable_columns_read_for_indexes(mapping, CMD_DELETE, NULL)));
+}
+
 rc_row *
 htable_modify_read_families(const HtableModify *modify, const rc_net_families *used, List *valued,
 							const rc_bytes *row_keys, int nkeys)

@@ -19,7 +19,7 @@ $db->do("LOAD 'htable_fdw'");
 sub declare
 {
 	my ($name, $of, $columns, @options) = @_;
-	my $options = join ', ', "table_name '$table{$of}', family 'f', row_marker 'f:_', cache_blocks 'on'", @options;
+	my $options = join ', ', "table_name '$table{$of}', family 'f', row_marker 'f:_0', cache_blocks 'on'", @options;
 	return $db->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE \"C\", $columns)"
 		. " SERVER hbase OPTIONS ($options)");
 }
@@ -63,8 +63,9 @@ declare('mapped', 'wide', "$plain, $map");
 $db->do(q{INSERT INTO loader SELECT 'r' || i, 'a', i, 'x',
 	(SELECT jsonb_object_agg('m' || j, lpad(j::text, 20, 'v')) FROM generate_series(10001, 15000) AS j), 1000
 	FROM generate_series(1, 6) AS i});
-$t->htool(put($table{wide}, 'bare', 'f', 'z', 'z', 1000), put($table{wide}, 'marked', 'f', '_', 'x', 1000));
+$t->htool(put($table{wide}, 'bare', 'f', 'z', 'z', 1000), put($table{wide}, 'marked', 'f', '_0', 'x', 1000));
 $db->do("SELECT htable_flush('hbase', '$table{wide}'); EXPLAIN TABLE plain; EXPLAIN TABLE mapped");
+$db->do(q{SELECT * FROM plain WHERE k = 'marked'});
 
 my $one = q{SELECT * FROM plain WHERE k = 'r1'};
 is(rpcs(q{SELECT * FROM plain WHERE k = 'absent'}), 1, 'an absent key takes one RPC until a row has been wide');

@@ -51,6 +51,7 @@ my @sparing = (
 	q{UPDATE @ SET n = n + 1 WHERE k = '11'}, q{UPDATE @ SET n = n + 1, s = NULL WHERE k > '15'},
 	q{UPDATE @ SET s = n::text WHERE s IS NULL}, q{UPDATE @ SET n = n + v FROM (VALUES ('12', 5)) j (i, v) WHERE k = i},
 	q{INSERT INTO @ (k, n) SELECT i, 5 FROM generate_series(25, 34) i ON CONFLICT (k) DO UPDATE SET n = @.n + 1},
+	q{UPDATE @ SET s = 'set' WHERE k IN ('12', '13') AND s = 'even'},
 	q{INSERT INTO @ (k, n) VALUES ('13', 1), ('40', 1) ON CONFLICT DO NOTHING},
 	q{DELETE FROM @ WHERE k < '15' AND n > 1}, q{DELETE FROM @ WHERE k = '20' RETURNING n, s});
 my @using = (
@@ -80,12 +81,14 @@ for my $mode (sort keys %mode)
 my $other = $t->table('other');
 $t->htool("create\t$other\tf;g");
 $db->do($_) for qq{CREATE FOREIGN TABLE other (k text OPTIONS (column ':key') COLLATE "C", n int, limits int,
+		c bigint OPTIONS (encoding 'binary'),
 		u int, body text NOT NULL, o text OPTIONS (column 'g:o'), m jsonb OPTIONS (column 'f:m*')) SERVER hbase
 		OPTIONS (table_name '$other', family 'f', row_marker 'f:_', $mode{exclusive})},
-	q{INSERT INTO other SELECT i, 1, 9, i, repeat('x', 50000), 'o', CASE WHEN i % 2 = 0 THEN '{"mx": "keep"}'::jsonb END
+	q{INSERT INTO other SELECT i, 1, 9, 0, i, repeat('x', 50000), 'o',
+		CASE WHEN i % 2 = 0 THEN '{"mx": "keep"}'::jsonb END
 		FROM generate_series(10, 19) AS i}, 'ANALYZE other', 'CREATE UNIQUE INDEX ON other (u)';
 for my $sql (q{DELETE FROM other WHERE k >= '18' AND n = 1}, q{UPDATE other SET n = n + 1 WHERE k < '13'},
-	q{UPDATE other SET u = u + 10 WHERE k = '10'},
+	q{UPDATE other SET u = u + 10 WHERE k = '10'}, q{UPDATE other SET c = c + 1 WHERE k IN ('10', '11')},
 	q{INSERT INTO other (k, body, u) VALUES ('30', '', 11) ON CONFLICT (u) DO UPDATE SET n = other.n + 1})
 {
 	$db->disconnect;
