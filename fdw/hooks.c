@@ -6,6 +6,7 @@
  * planner_hook is then not called for that statement, but all later hooks are.
  */
 #include "fdw/commit/commit.h"
+#include "fdw/compute/compute.h"
 #include "fdw/files/files.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
@@ -73,7 +74,9 @@ on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, Re
 {
 	if (next.upper_paths != NULL)
 		next.upper_paths(root, stage, input, output, extra);
-	if (stage == UPPERREL_FINAL)
+	if (stage == UPPERREL_GROUP_AGG)
+		htable_add_aggregate_path_for_only_partition(root, input, output);
+	else if (stage == UPPERREL_FINAL)
 		htable_plan_on_conflict_target(root);
 }
 

@@ -358,6 +358,9 @@ extern void htable_apply_recheck_refused(HtableApply *apply, List *refused);
 extern bool htable_change_is_hidden(HtableApply *apply, rc_bytes key, const rc_netrow *net, const rc_row *stored,
 									int64 newest_marker, int64 *by);
 
+/* Returns the name of the constraint that the row key of a moved table has replaced, or NULL. */
+extern char *htable_key_constraint_name(const HtableMapping *mapping);
+
 /* Raises 23505 (unique_violation) for a row key of a foreign table. */
 extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key) pg_attribute_noreturn();
 

@@ -9,6 +9,8 @@
 
 #include "access/relation.h"
 #include "access/transam.h"
+#include "utils/builtins.h"
+#include "utils/jsonb.h"
 
 /* Maximum attempts for a row that HBase rejects although its conditions are true at each lookup. */
 #define MAX_WRITE_ATTEMPTS_PER_ROW	20
@@ -27,6 +29,30 @@
 
 /* ---- conflicts ---- */
 
+char *
+htable_key_constraint_name(const HtableMapping *mapping)
+{
+	Datum		path[] = {CStringGetTextDatum("constraint"), CStringGetTextDatum("name")};
+	Datum		definition;
+	Datum		name;
+	bool		is_null;
+
+	if (mapping->options->local_definition == NULL)
+		return NULL;
+	definition = DirectFunctionCall1(jsonb_in, CStringGetDatum(mapping->options->local_definition));
+	name = jsonb_get_element(DatumGetJsonbP(definition), path, lengthof(path), &is_null, true);
+	return is_null ? NULL : TextDatumGetCString(name);
+}
+
+/* Adds the table to an error about a duplicate row key, and the constraint if the table was moved with one. */
+static int
+errtablekey(Relation rel, const HtableMapping *mapping)
+{
+	const char *constraint = mapping != NULL ? htable_key_constraint_name(mapping) : NULL;
+
+	return constraint != NULL ? errtableconstraint(rel, constraint) : errtable(rel);
+}
+
 void
 htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key)
 {
@@ -34,7 +60,7 @@ htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key)
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
 			 errmsg("duplicate row key in foreign table \"%s\"", mapping->relname),
 			 htable_may_read_key(mapping) ? errdetail("Key %s already exists.", htable_key_show(mapping, key)) : 0,
-			 errtable(rel)));
+			 errtablekey(rel, mapping)));
 }
 
 static const char *
@@ -72,7 +98,7 @@ raise_duplicate_key_at_commit(const char *table_name, const HtableRowChange *row
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
 			 errmsg("duplicate row key in HBase table \"%s\"", table_name),
 			 errdetail("Key %s already exists.", format_key_for_message(row)),
-			 rel != NULL ? errtable(rel) : 0));
+			 rel != NULL ? errtablekey(rel, mapping) : 0));
 }
 
 void

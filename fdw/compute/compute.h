@@ -25,6 +25,7 @@ typedef enum HtableAggregateKind
 /* ---- compute_plan.c ---- */
 
 extern void htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
+extern void htable_add_aggregate_path_for_only_partition(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
 
 /*
  * Makes the plan for a path of htable_add_aggregate_pushdown_path.  Its fdw_private has an IntList of

@@ -14,9 +14,11 @@
 
 #include "catalog/pg_statistic.h"
 #include "catalog/pg_type.h"
+#include "optimizer/appendinfo.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
 #include "optimizer/tlist.h"
+#include "parser/parsetree.h"
 #include "port/pg_bitutils.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -288,7 +290,9 @@ is_ungrouped_aggregate(const PlannerInfo *root, const RelOptInfo *input)
 void
 htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
-	const HtableRelInfo *info = input->fdw_private;
+	RelOptInfo *table = input->nparts == 1 ? input->part_rels[0] : input;
+	const HtableRelInfo *info = table->fdw_private;
+	List	   *aggregates;
 	Path	   *fallback;
 	ForeignPath *path;
 	List	   *matched;
@@ -309,14 +313,19 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 	if (fallback == NULL)
 		return;
 	fallback->pathtarget = distinct_aggregates_of_query(root);
-	matched = match_all_pushable_aggregates(fallback->pathtarget->exprs, input->relid, info->mapping, &passes);
-	tested = columns_tested_by_cell_quals(input);
-	if (matched == NIL || !hbase_evaluates_all_quals_exactly(input, matched) ||
-		!hbase_can_validate_tested_columns(input, tested))
+	aggregates = table == input ? fallback->pathtarget->exprs : (List *)
+		adjust_appendrel_attrs(root, (Node *) fallback->pathtarget->exprs, 1, &root->append_rel_array[table->relid]);
+	matched = match_all_pushable_aggregates(aggregates, table->relid, info->mapping, &passes);
+	tested = columns_tested_by_cell_quals(table);
+	if (matched == NIL || !hbase_evaluates_all_quals_exactly(table, matched) ||
+		!hbase_can_validate_tested_columns(table, tested))
 		return;
-	htable_cost_compute(root, input, passes + bms_num_members(tested), &startup, &total);
-	if (total >= fallback->total_cost || !htable_has_aggregate_endpoint(info->mapping, input->userid))
+	htable_cost_compute(root, table, passes + bms_num_members(tested), &startup, &total);
+	if (total >= fallback->total_cost || !htable_has_aggregate_endpoint(info->mapping, table->userid))
 		return;
+	output->fdwroutine = table->fdwroutine;
+	output->serverid = table->serverid;
+	output->userid = table->userid;
 	path = compat_create_foreign_upper_path(root, output, root->upper_targets[UPPERREL_GROUP_AGG], 1,
 											startup, total, fallback, matched);
 	/*
@@ -325,6 +334,16 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 	 */
 	path->path.parallel_safe = path->path.parallel_safe && fallback->parallel_safe;
 	add_path(output, (Path *) path);
+}
+
+/* PostgreSQL does not offer the aggregates of a partitioned table to the wrapper of its partition. */
+void
+htable_add_aggregate_path_for_only_partition(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
+{
+	if (input->reloptkind == RELOPT_BASEREL && input->nparts == 1 && input->part_rels[0] != NULL &&
+		input->part_rels[0]->fdwroutine != NULL &&
+		htable_has_relation(planner_rt_fetch(input->part_rels[0]->relid, root)->relid))
+		htable_add_aggregate_pushdown_path(root, input, output);
 }
 
 /* ---- the plan ---- */

@@ -404,14 +404,23 @@ compute_all_aggregates_in_hbase(ForeignScanState *node, AggregateScanState *comp
 
 /* ---- the foreign scan ---- */
 
-/* Returns the fallback plan's scan of the foreign table. */
+/* A parallel plan may keep the Append over a table's only partition.  It is empty if a parameter has pruned that. */
+static PlanState *
+node_below(const PlanState *state)
+{
+	const AppendState *append = (const AppendState *) state;
+
+	return !IsA(state, AppendState) ? outerPlanState(state) : append->as_nplans > 0 ? append->appendplans[0] : NULL;
+}
+
+/* Returns the fallback plan's scan of the foreign table, or NULL. */
 static ForeignScanState *
 find_fallback_scan(const ForeignScanState *node)
 {
 	PlanState  *state = outerPlanState(node);
 
-	while (!IsA(state, ForeignScanState))
-		state = outerPlanState(state);
+	while (state != NULL && !IsA(state, ForeignScanState))
+		state = node_below(state);
 	return (ForeignScanState *) state;
 }
 
@@ -422,7 +431,7 @@ find_fallback_scan(const ForeignScanState *node)
 static void
 rescan_nodes_with_changed_params(const ForeignScanState *node)
 {
-	for (PlanState *state = outerPlanState(node); state != NULL; state = outerPlanState(state))
+	for (PlanState *state = outerPlanState(node); state != NULL; state = node_below(state))
 	{
 		if (state->chgParam != NULL)
 			ExecReScan(state);
@@ -433,9 +442,10 @@ void
 htable_aggregate_scan_begin(ForeignScanState *node)
 {
 	AggregateScanState *compute = palloc0(sizeof(AggregateScanState));
+	const ForeignScanState *scan = find_fallback_scan(node);
 
 	node->fdw_state = compute;
-	compute->desc = &((HtableScan *) find_fallback_scan(node)->fdw_state)->desc;
+	compute->desc = scan != NULL ? &((HtableScan *) scan->fdw_state)->desc : NULL;
 }
 
 TupleTableSlot *
@@ -454,7 +464,7 @@ htable_aggregate_scan_next(ForeignScanState *node)
 	rescan_nodes_with_changed_params(node);
 	MemoryContextSwitchTo(caller);
 	compute->checks_mob = false;
-	compute->used_fallback = !compute_all_aggregates_in_hbase(node, compute, slot);
+	compute->used_fallback = compute->desc == NULL || !compute_all_aggregates_in_hbase(node, compute, slot);
 	if (compute->checks_mob)
 		htable_mob_check_end(compute->desc);
 	if (!compute->used_fallback)
@@ -477,10 +487,12 @@ void
 htable_aggregate_scan_explain(const ForeignScanState *node, ExplainState *es)
 {
 	const AggregateScanState *compute = node->fdw_state;
-	const HtableMapping *mapping = compute->desc->mapping;
+	const HtableMapping *mapping = compute->desc != NULL ? compute->desc->mapping : NULL;
 	List	   *shown = NIL;
 	ListCell   *lc;
 
+	if (mapping == NULL)
+		return;
 	foreach(lc, ((ForeignScan *) node->ss.ps.plan)->fdw_private)
 	{
 		int			attnum = lsecond_int(lfirst(lc));

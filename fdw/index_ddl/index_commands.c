@@ -3,17 +3,23 @@
  *		Takes the parts that concern own indexes out of utility statements, and runs them.
  *
  * Actions on existing indexes run first, then the rest of the statement, and then the builds, as in ALTER TABLE.
+ *
+ * A command on a parent of htable_add_parent applies to its partition.  The parent shows each non-unique index as a
+ * partitioned index of the same name, which the rest of the statement drops or renames.
  */
 #include "index_ddl.h"
 
 #include "access/relation.h"
 #include "access/xact.h"
+#include "catalog/index.h"
 #include "catalog/namespace.h"
+#include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_namespace.h"
 #include "commands/defrem.h"
 #include "commands/event_trigger.h"
 #include "commands/tablecmds.h"
+#include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_utilcmd.h"
 #include "storage/lmgr.h"
@@ -47,6 +53,7 @@ struct HtableIndexCommand
 	List	   *builds;			/* IndexStmts, before parse analysis. */
 	Oid			relid;			/* The table of CREATE INDEX or ALTER TABLE. */
 	const char *hidden;			/* An own index that a relation with the same name hides from the statement. */
+	bool		is_shown;		/* A parent shows the index that table_of_index has found last. */
 };
 
 /* ---- parsing ---- */
@@ -58,6 +65,37 @@ add_action(HtableIndexCommand *command, IndexAction action)
 		command->actions = lappend(command->actions, memcpy(palloc_object(IndexAction), &action, sizeof(action)));
 }
 
+/*
+ * Returns the foreign table under a parent of htable_add_parent, or InvalidOid.  A restore treats the two tables
+ * separately: with --clean it drops the parent's indexes, but still needs those in HBase.
+ */
+static Oid
+table_under_parent(Oid parent)
+{
+	Oid			partition = get_default_partition_oid(parent);
+
+	return htable_is_hbase_foreign_table(partition) && !htable_dump_is_being_restored() &&
+		htable_migrate_get_option(partition, 0, "added_parent") != NULL &&
+		list_length(find_inheritance_children(parent, NoLock)) == 1 ? partition : InvalidOid;
+}
+
+/* Returns the parent that htable_add_parent has put over the table, or InvalidOid. */
+static Oid
+parent_over_table(Oid relid)
+{
+	List	   *ancestors = get_partition_ancestors(relid);
+
+	return ancestors != NIL && table_under_parent(linitial_oid(ancestors)) == relid ? linitial_oid(ancestors) :
+		InvalidOid;
+}
+
+static bool
+has_own_index(Oid relid, const char *name)
+{
+	return OidIsValid(relid) && name != NULL &&
+		htable_index_definition_named(htable_load_index_definitions(relid), name) != NULL;
+}
+
 /* Returns the table of the own index that the name means, or InvalidOid. */
 static Oid
 table_of_index(HtableIndexCommand *command, const RangeVar *name)
@@ -65,16 +103,22 @@ table_of_index(HtableIndexCommand *command, const RangeVar *name)
 	ListCell   *lc;
 
 	AcceptInvalidationMessages();
+	command->is_shown = false;
 	if (htable_indexed_tables() == NIL)
 		return InvalidOid;
 	foreach(lc, name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
 			fetch_search_path(true))
 	{
 		Oid			relid = htable_table_of_own_index(lfirst_oid(lc), name->relname, InvalidOid);
+		Oid			relation = get_relname_relid(name->relname, lfirst_oid(lc));
 		Oid			second;
 
-		if (OidIsValid(get_relname_relid(name->relname, lfirst_oid(lc))))
+		if (OidIsValid(relation))
 		{
+			Oid			partition = table_under_parent(IndexGetRelation(relation, true));
+
+			if ((command->is_shown = has_own_index(partition, name->relname)))
+				return partition;
 			command->hidden = OidIsValid(relid) ? name->relname : command->hidden;
 			break;
 		}
@@ -91,12 +135,15 @@ table_of_index(HtableIndexCommand *command, const RangeVar *name)
 	return InvalidOid;
 }
 
-/* Only taking a new lock makes a transaction notice the DDL of others. */
+/* Returns the named relation, or the table under it.  Only taking a new lock makes a transaction notice others' DDL. */
 static Oid
 current_relation_named(const RangeVar *name)
 {
+	Oid			relid;
+
 	AcceptInvalidationMessages();
-	return RangeVarGetRelid(name, NoLock, true);
+	relid = RangeVarGetRelid(name, NoLock, true);
+	return name->inh && OidIsValid(table_under_parent(relid)) ? table_under_parent(relid) : relid;
 }
 
 /* Returns the table if it has an own constraint of this name, or with NULL any own index; otherwise InvalidOid. */
@@ -265,7 +312,9 @@ parse_drop(HtableIndexCommand *command, DropStmt *stmt)
 		Oid			relid = table_of_index(command, name);
 
 		add_action(command, (IndexAction) {DROP, relid, name->relname,.missing_ok = stmt->missing_ok});
-		if (OidIsValid(relid))
+		if (command->is_shown)
+			stmt->concurrent = false;
+		else if (OidIsValid(relid))
 			stmt->objects = foreach_delete_current(stmt->objects, lc);
 	}
 	command->rest = stmt->objects != NIL ? (Node *) stmt : NULL;
@@ -347,7 +396,9 @@ parse_command(const Node *stmt)
 		IsA(stmt, AlterTableStmt) ? current_relation_named(((const AlterTableStmt *) stmt)->relation) : InvalidOid
 	};
 
-	if (IsA(stmt, IndexStmt) && htable_is_hbase_foreign_table(command.relid))
+	/* An analyzed statement comes from show_index_on_parent, or from a move to a local table. */
+	if (IsA(stmt, IndexStmt) && htable_is_hbase_foreign_table(command.relid) &&
+		!((const IndexStmt *) stmt)->transformed)
 	{
 		command.builds = list_make1(copyObjectImpl(stmt));
 		command.concurrently = ((const IndexStmt *) stmt)->concurrent;
@@ -366,6 +417,8 @@ parse_command(const Node *stmt)
 		parse_rename(&command, (const RenameStmt *) stmt);
 	else if (IsA(stmt, CommentStmt))
 		parse_comment(&command, (const CommentStmt *) stmt);
+	if (command.is_shown && (IsA(stmt, RenameStmt) || IsA(stmt, CommentStmt)))
+		command.rest = copyObjectImpl(stmt);
 	if (command.actions != NIL || command.builds != NIL)
 		command.tag = CreateCommandName(unconstify(Node *, stmt));
 	return command;
@@ -381,10 +434,12 @@ is_permitted_without_ownership(const IndexAction *action)
 		action->kind == DROP && !action->names_constraint && compat_owns_schema(get_rel_namespace(action->relid));
 }
 
-/* Appends the table's OID and the lock mode to `locks`. */
+/* Appends the table's OID and the lock mode to `locks`.  A parent is locked before its partition, as by any query. */
 static List *
 lock_table(List *locks, const HtableIndexCommand *command, Oid relid, LOCKMODE mode, bool needs_ownership)
 {
+	if (OidIsValid(parent_over_table(relid)))
+		locks = lock_table(locks, command, parent_over_table(relid), mode, needs_ownership);
 	if (command->concurrently)
 		mode = ShareUpdateExclusiveLock;
 	else if (command->rest != NULL && IsA(command->rest, AlterTableStmt))
@@ -426,7 +481,7 @@ htable_index_command_open(const Node *stmt, bool is_top_level)
 			UnlockRelationOid(list_nth_oid(earlier, i), list_nth_oid(earlier, i + 1));
 	} while (locks != NIL && !equal(locks, earlier));
 	/* htable_move drops local indexes by name, and reports their new names itself. */
-	if (command.hidden != NULL && is_top_level)
+	if (command.hidden != NULL && is_top_level && !htable_dump_is_being_restored())
 		ereport(WARNING,
 				(errmsg("the statement applies to relation \"%s\", not to the index of a foreign table with that name",
 						command.hidden)));
@@ -499,11 +554,38 @@ require_exclusive_table(Oid relid, const IndexStmt *stmt)
 
 /* ---- execution ---- */
 
+/* Has the table exactly this index?  Tools that cannot see it in the catalogs create it again at each start. */
+static bool
+repeats_existing_index(Oid relid, const HtableIndexDefinition *index)
+{
+	const HtableIndexDefinition *old = htable_index_definition_named(htable_load_index_definitions(relid), index->name);
+
+	return old != NULL && !old->is_invalid && !index->is_constraint &&
+		strcmp(htable_index_definition_sql("t", old), htable_index_definition_sql("t", index)) == 0;
+}
+
+/* Creates a partitioned index, which has no storage.  PostgreSQL skips the foreign partition. */
 static void
-create_index(const HtableIndexCommand *command, IndexStmt *stmt, const char *sql)
+show_index_on_parent(Oid parent, IndexStmt *stmt, char *name, const char *sql)
+{
+	PlannedStmt *plan = makeNode(PlannedStmt);
+
+	stmt->relation = makeRangeVar(get_namespace_name(get_rel_namespace(parent)), get_rel_name(parent), -1);
+	stmt->idxname = name;
+	stmt->concurrent = false;
+	LockRelationOid(parent, ShareLock);
+	plan->commandType = CMD_UTILITY;
+	plan->utilityStmt = (Node *) transformIndexStmt(parent, stmt, sql);
+	ProcessUtility(plan, sql, false, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
+}
+
+static void
+create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 {
 	Oid			relid = OidIsValid(command->relid) ? command->relid :
-		RangeVarGetRelid(stmt->relation, ShareRowExclusiveLock, false);
+		RangeVarGetRelid(raw->relation, ShareRowExclusiveLock, false);
+	Oid			parent = parent_over_table(relid);
+	IndexStmt  *stmt = copyObject(raw);
 	HtableIndexDefinition *index;
 	const char *obstacle;
 	const char *hint;
@@ -519,11 +601,15 @@ create_index(const HtableIndexCommand *command, IndexStmt *stmt, const char *sql
 	index = htable_index_definition_of(relid, stmt);
 	check_may_create_in_schema(relid);
 	if (index->name == NULL)
-		index->name = htable_choose_index_name(relid, index, index->is_constraint ? "key" : "idx");
-	if (!claim_name(relid, index->name, index->is_constraint, stmt->if_not_exists))
+		index->name = htable_choose_index_name(OidIsValid(parent) ? parent : relid, index,
+											   index->is_constraint ? "key" : "idx");
+	if (!claim_name(relid, index->name, index->is_constraint,
+					stmt->if_not_exists || repeats_existing_index(relid, index)))
 		return;
 	check_may_build(command, relid);
 	htable_index_build(relid, index, command->concurrently);
+	if (OidIsValid(parent) && !index->is_unique)
+		show_index_on_parent(parent, raw, index->name, sql);
 }
 
 static void
@@ -622,8 +708,9 @@ htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt)
 			htable_load_index_definitions(relid) : NIL)
 	{
 		const char *name = ((HtableIndexDefinition *) lfirst(lc))->name;
+		Oid			shown_by = IndexGetRelation(get_relname_relid(name, get_rel_namespace(relid)), true);
 
-		if (htable_rename_index_if_taken(relid, lfirst(lc)))
+		if (table_under_parent(shown_by) != relid && htable_rename_index_if_taken(relid, lfirst(lc)))
 			htable_index_store(relid, name, lfirst(lc));
 	}
 }
@@ -639,8 +726,11 @@ notice_skipped_partitions(const IndexStmt *stmt)
 	if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE || !stmt->relation->inh || stmt->unique)
 		return;
 	foreach(lc, htable_hbase_tables_among_inheritors(relid))
-		ereport(NOTICE, (errmsg("foreign partition \"%s\" does not get the index", get_rel_name(lfirst_oid(lc))),
-						 errhint("If it has the option \"exclusive\", create an index on the partition itself.")));
+	{
+		if (!has_own_index(lfirst_oid(lc), stmt->idxname))
+			ereport(NOTICE, (errmsg("foreign partition \"%s\" does not get the index", get_rel_name(lfirst_oid(lc))),
+							 errhint("If it has the option \"exclusive\", create an index on the partition itself.")));
+	}
 }
 
 /* Function of the event trigger.  It sees a command on own indexes only if this very call has loaded the library. */

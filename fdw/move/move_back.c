@@ -163,12 +163,13 @@ htable_move_back(PG_FUNCTION_ARGS)
 	int			level;
 
 	htable_move_back_find_obstacles(move);
-	htable_move_raise_if_obstacles(move, "back from HBase");
+	htable_move_raise_if_obstacles(move, psprintf("cannot move table \"%s\" back from HBase", move->relname));
 	/* COMMIT would have to write pending changes through a foreign table that no longer exists. */
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "move back");
 	keep_hbase_table_until_durable(mapping);
 	for (int i = 0; i < mapping->nkeys; i++)
 		key = lappend_int(key, mapping->keys[i].column->attnum);
+	move->has_added_parent = mapping->options->added_parent != NULL;
 	move->indexes = htable_load_index_definitions(move->relid);
 	for (int i = 0; i < list_length(move->indexes); i++)
 		htable_notice_index_table_is_left(move->relid, list_nth(move->indexes, i));

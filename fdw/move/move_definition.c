@@ -37,9 +37,8 @@
 	"jsonb_array_elements_text(" array ") WITH ORDINALITY AS p (place, n) " \
 	"JOIN pg_attribute ON attrelid = $1 AND attnum = k[place::int]"
 
-/* Returns the column numbers of the row key as a SQL literal of type int2[]. */
-static char *
-key_attnums_as_sql_array(List *key)
+char *
+htable_move_key_as_sql_array(List *key)
 {
 	StringInfoData array;
 	ListCell   *lc;
@@ -82,7 +81,7 @@ htable_move_table_settings_as_json(const HtableTableMove *move)
 										"  LEFT JOIN pg_constraint c ON conindid = i.oid AND contype IN ('p', 'u') "
 										"WHERE i.oid = %u))) "
 										"FROM pg_class t, (SELECT %s) AS key (k) WHERE t.oid = $1",
-										move->key_index, move->key_index, key_attnums_as_sql_array(move->key)));
+										move->key_index, move->key_index, htable_move_key_as_sql_array(move->key)));
 }
 
 /* Removes the tablespace at the JSON `path` (an array literal) if it is gone or the caller may not use it. */
@@ -137,7 +136,7 @@ generate_and_run_statements(const HtableTableMove *move, const char *definition,
 							"LATERAL (SELECT d->'constraint', quote_ident(d->'constraint'->>'name'), "
 							"  'ALTER TABLE ONLY ' || $1::regclass || ' ') AS parts (c, name, alter_table) "
 							"WHERE oid = $1",
-							expressions, quote_literal_cstr(definition), key_attnums_as_sql_array(key));
+							expressions, quote_literal_cstr(definition), htable_move_key_as_sql_array(key));
 
 	htable_move_act_as_caller(move, as_caller);
 	htable_move_run_sql_list(move, statements);

@@ -206,7 +206,7 @@ find_partition_index(const HtableTableMove *move, Oid parent_index)
 	ListCell   *lc;
 
 	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-									"WHERE indrelid = $1 AND NOT relispartition AND NOT indisunique ORDER BY 1"))
+									"WHERE indrelid = $1 AND NOT relispartition ORDER BY 1"))
 	{
 		IndexStmt  *found = clone_index_stmt(move, atooid(lfirst(lc)));
 		List	   *elements = list_concat_copy(list_concat_copy(found->indexParams, found->indexIncludingParams),
@@ -223,7 +223,10 @@ find_partition_index(const HtableTableMove *move, Oid parent_index)
 	return InvalidOid;
 }
 
-/* Creates the indexes that the table had in HBase, and the non-unique ones that it needs for those of its parent. */
+/*
+ * Creates the indexes that the table had in HBase, and the non-unique ones that it needs for those of its parent.  A
+ * key that ALTER TABLE ONLY has given to the parent is invalid until the keys of all partitions are attached to it.
+ */
 void
 htable_move_restore_indexes(const HtableTableMove *move)
 {
@@ -233,7 +236,8 @@ htable_move_restore_indexes(const HtableTableMove *move)
 		restore_index(move, lfirst(lc));
 	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
 									"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
-									"AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
+									"AND NOT indisexclusion AND (NOT indisunique OR pg_has_role(relowner, 'USAGE') "
+									"AND has_schema_privilege(relnamespace, 'USAGE')) ORDER BY 1"))
 	{
 		Oid			parent_index = atooid(lfirst(lc));
 		IndexStmt  *stmt = clone_index_stmt(move, parent_index);
@@ -241,7 +245,11 @@ htable_move_restore_indexes(const HtableTableMove *move)
 		/* Use the default tablespace, since the caller may lack CREATE on that of the parent's index. */
 		stmt->tableSpace = NULL;
 		if (!OidIsValid(find_partition_index(move, parent_index)))
+		{
+			if (stmt->unique && !move->has_added_parent)
+				continue;
 			create_index_as_caller(move, stmt);
+		}
 		attach_index_to_parent(move, find_partition_index(move, parent_index), parent_index);
 	}
 }

@@ -592,7 +592,15 @@ htable_move_back_find_obstacles(HtableTableMove *move)
 }
 
 void
-htable_move_raise_if_obstacles(const HtableTableMove *move, const char *where)
+htable_parent_find_obstacles(HtableTableMove *move, const char *schema)
+{
+	collect_obstacles_from_queries(move, common_obstacle_queries, lengthof(common_obstacle_queries));
+	collect_obstacles_from_query(move, psprintf("SELECT %s.htable_parent_obstacles($1), NULL", schema));
+	find_mirror_obstacles(move);
+}
+
+void
+htable_move_raise_if_obstacles(const HtableTableMove *move, const char *message)
 {
 	StringInfoData detail;
 	StringInfoData script;
@@ -608,7 +616,7 @@ htable_move_raise_if_obstacles(const HtableTableMove *move, const char *where)
 		appendStringInfo(&script, "\n%s;", strVal(lfirst(lc)));
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot move table \"%s\" %s", move->relname, where),
+			 errmsg_internal("%s", message),
 			 errdetail_internal("%s", detail.data),
 			 script.len > 0 ?
 			 errhint("If you can do without what they remove, run these statements first:%s", script.data) : 0));

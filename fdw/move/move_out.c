@@ -439,7 +439,7 @@ htable_move(PG_FUNCTION_ARGS)
 	choose_row_key_columns(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
 	htable_move_find_obstacles(move);
 	set_foreign_column_options(move, &trial);
-	htable_move_raise_if_obstacles(move, "to HBase");
+	htable_move_raise_if_obstacles(move, psprintf("cannot move table \"%s\" to HBase", move->relname));
 
 	connection = htable_ddl_acquire(server_name);
 	htable_session_own(connection);

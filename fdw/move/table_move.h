@@ -9,7 +9,8 @@
  * The rows are written and verified during the call.  PostgreSQL removes the local files only at COMMIT, so until then
  * an error or ROLLBACK leaves the local table as it was.
  *
- * Read move_out.c first, then move_kind.c and move_target.c.
+ * Read move_out.c first, then move_kind.c and move_target.c.  parent_table.c uses the same machinery to put a parent
+ * with a primary key over a foreign table.
  */
 #ifndef HTABLE_TABLE_MOVE_H
 #define HTABLE_TABLE_MOVE_H
@@ -33,6 +34,7 @@ typedef struct HtableTableMove
 	/* SQL statements that would make the table movable, as String nodes in the order of execution. */
 	List	   *remedies;
 	List	   *indexes;		/* The HtableIndexDefinitions of the indexes that the table keeps. */
+	bool		has_added_parent;	/* htable_move_back: the table is the partition of htable_add_parent. */
 
 	/* Only htable_move uses the following fields. */
 	List	   *key;			/* Numbers of the row key's columns; NIL while a key column has yet to be generated. */
@@ -89,6 +91,9 @@ extern bool htable_move_may_use_tablespace(const HtableTableMove *move, const ch
 extern void htable_move_find_obstacles(HtableTableMove *move);
 extern void htable_move_back_find_obstacles(HtableTableMove *move);
 
+/* Likewise for adding or removing a parent.  `schema` is that of the extension, quoted. */
+extern void htable_parent_find_obstacles(HtableTableMove *move, const char *schema);
+
 /* Records that a column's type prevents the move, and suggests changing the type to text. */
 extern void htable_move_add_column_obstacle(HtableTableMove *move, AttrNumber attnum, char *sentence);
 
@@ -96,7 +101,7 @@ extern void htable_move_add_column_obstacle(HtableTableMove *move, AttrNumber at
 extern bool htable_move_has_whole_row_refs(const HtableTableMove *move);
 
 /* If the table cannot be moved, raises 0A000 with all recorded reasons and the statements that would remove them. */
-extern void htable_move_raise_if_obstacles(const HtableTableMove *move, const char *where);
+extern void htable_move_raise_if_obstacles(const HtableTableMove *move, const char *message);
 
 /* ---- move_indexes.c ---- */
 
@@ -113,6 +118,9 @@ extern void htable_move_restore_indexes(const HtableTableMove *move);
 extern void htable_move_report_behavior_changes(const HtableTableMove *move);
 
 /* ---- move_definition.c: the option local_definition ---- */
+
+/* Returns the column numbers of the row key as a SQL literal of type int2[]. */
+extern char *htable_move_key_as_sql_array(List *key);
 
 /* Returns the value for the option local_definition.  Must be called before the table is changed. */
 extern char *htable_move_table_settings_as_json(const HtableTableMove *move);

@@ -476,6 +476,10 @@ static const HtableOption rows[] = {
 	{ForeignTableRelationId, "local_definition", HTABLE_OPTION_STRING, NULL, IN_TABLE(local_definition),
 		"The primary key and storage parameters of a moved table, as JSON. htable_move sets it, and htable_move_back restores them.",
 	.check = htable_check_definition},
+	{ForeignTableRelationId, "added_parent", HTABLE_OPTION_STRING, NULL, IN_TABLE(added_parent),
+		"Marks the partition of htable_add_parent. The value is table_name if the function has also added that "
+		"option, and otherwise true.",
+	.check = htable_check_reason},
 	{ForeignTableRelationId, "insert_mode", HTABLE_OPTION_CHOICE, "insert", IN_TABLE(insert_mode),
 		"What INSERT and COPY do with an existing row: insert raises an error, and upsert overwrites its columns without checking.",
 	.choices = insert_mode_choices},

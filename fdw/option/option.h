@@ -271,7 +271,8 @@ typedef struct HtableTableOptions
 	bool		async_capable;
 	bool		updatable;
 	char	   *read_only_reason;
-	char	   *local_definition;	/* Only fdw/move reads this option. */
+	char	   *local_definition;	/* JSON, which move_definition.c describes. */
+	char	   *added_parent;
 	bool		truncatable;
 	HtableWriteMode write_mode;
 	bool		bulk_skips_peers;

@@ -15,6 +15,7 @@
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 /* Returns the column names in ON CONFLICT (…), or NIL if the target has anything but plain columns. */
 static List *
@@ -36,19 +37,40 @@ conflict_target_column_names(const OnConflictExpr *conflict, Oid relid)
 	return names;
 }
 
-static const List *
-own_indexes_of(Oid relid)
+/*
+ * Returns the column names of the constraint in ON CONFLICT ON CONSTRAINT, or NIL unless it is unique and immediate.
+ * A parent of foreign partitions gets one from ALTER TABLE ONLY.  PostgreSQL would refuse its invalid index.
+ */
+static List *
+constraint_column_names(Oid constraint, Oid relid)
 {
-	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_make(relid)->own_indexes : NIL;
+	HeapTuple	tuple = SearchSysCache1(INDEXRELID, ObjectIdGetDatum(get_constraint_index(constraint)));
+	Form_pg_index index;
+	List	   *names = NIL;
+
+	if (tuple == NULL)
+		return NIL;
+	index = (Form_pg_index) GETSTRUCT(tuple);
+	for (int i = 0; !index->indisexclusion && index->indimmediate && i < index->indnkeyatts; i++)
+		names = lappend(names, makeString(get_attname(relid, index->indkey.values[i], false)));
+	ReleaseSysCache(tuple);
+	return names;
+}
+
+/* An index is unique only within its foreign table, so it serves a parent only if that has no other partition. */
+static const List *
+own_indexes_of(const HtableUniqueKey *key)
+{
+	return OidIsValid(key->only_table) ? htable_mapping_make(key->only_table)->own_indexes : NIL;
 }
 
 /* Returns the name of a unique index on exactly these columns, or NULL. */
 static char *
-find_unique_index(Oid relid, List *names)
+find_unique_index(const HtableUniqueKey *key, List *names)
 {
 	ListCell   *lc;
 
-	foreach(lc, own_indexes_of(relid))
+	foreach(lc, own_indexes_of(key))
 	{
 		const HtableIndexDefinition *index = lfirst(lc);
 		List	   *columns = NIL;
@@ -72,12 +94,12 @@ htable_conflict_target_index(const ModifyTable *plan)
 
 /* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
 static void
-raise_unmatched_conflict_target(Oid relid, const HtableUniqueKey *key)
+raise_unmatched_conflict_target(const HtableUniqueKey *key)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 			 errmsg("there is no unique or exclusion constraint matching the ON CONFLICT specification"),
-			 errhint(own_indexes_of(relid) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." :
+			 errhint(own_indexes_of(key) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." :
 					 "Name the columns of a unique index, or those of the row key: ON CONFLICT (%s).",
 					 htable_unique_key_column_list(key))));
 }
@@ -112,9 +134,12 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 
 	if (key == NULL)
 		return;
-	names = conflict_target_column_names(conflict, relid);
-	if (!htable_unique_key_has_columns(key, names) && (index = find_unique_index(relid, names)) == NULL)
-		raise_unmatched_conflict_target(relid, key);
+	if (!OidIsValid(conflict->constraint))
+		names = conflict_target_column_names(conflict, relid);
+	else if ((names = constraint_column_names(conflict->constraint, relid)) == NIL)
+		return;
+	if (!htable_unique_key_has_columns(key, names) && (index = find_unique_index(key, names)) == NULL)
+		raise_unmatched_conflict_target(key);
 	if (key->obstacle != NULL && index[0] == '\0')
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -133,6 +158,7 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 	conflict->exclRelTlist = lappend(conflict->exclRelTlist,
 									 makeTargetEntry((Expr *) makeBoolConst(true, false), -1, index, true));
 	conflict->arbiterElems = NIL;
+	conflict->constraint = InvalidOid;
 	/* The target's WHERE only serves to select partial indexes; a key of the whole table satisfies any predicate. */
 	conflict->arbiterWhere = NULL;
 	root->glob->relationOids = list_concat(root->glob->relationOids, key->relids);
@@ -143,7 +169,7 @@ htable_plan_on_conflict_target(PlannerInfo *root)
 {
 	const OnConflictExpr *conflict = root->parse->onConflict;
 
-	if (unlikely(conflict != NULL) && conflict->arbiterElems != NIL &&
+	if (unlikely(conflict != NULL) && (conflict->arbiterElems != NIL || OidIsValid(conflict->constraint)) &&
 		(conflict->action == ONCONFLICT_UPDATE || conflict->action == ONCONFLICT_NOTHING))
 		accept_conflict_target(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
 }

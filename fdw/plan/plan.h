@@ -502,6 +502,7 @@ typedef struct HtableUniqueKey
 	const char *obstacle;		/* Error detail on why equal keys may occur in several rows; NULL if unique. */
 	bool		has_insert_triggers;	/* Whether one of the foreign tables has a BEFORE INSERT row trigger. */
 	List	   *relids;			/* The relation and all its partitions, on which a plan must depend. */
+	Oid			only_table;		/* The foreign table if there is just one, or InvalidOid. */
 } HtableUniqueKey;
 
 /*
@@ -515,6 +516,9 @@ extern bool htable_unique_key_has_columns(const HtableUniqueKey *key, const List
 
 /* Returns the key's column names as a comma-separated list, as in ON CONFLICT (...). */
 extern const char *htable_unique_key_column_list(const HtableUniqueKey *key);
+
+/* Returns a sentence that says why a foreign table's row key may be NULL or not unique, or NULL. */
+extern const char *htable_why_row_key_is_no_primary_key(const HtableMapping *mapping);
 
 /* Shows the planner a foreign table's row key as a unique index, if each value has one stored form. */
 extern void htable_unique_key_add_index(PlannerInfo *root, RelOptInfo *rel);

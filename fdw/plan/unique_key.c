@@ -214,6 +214,7 @@ htable_describe_unique_row_key(Oid relid)
 		return NULL;
 	key = palloc0(sizeof(HtableUniqueKey));
 	key->relids = list_concat_copy(hierarchy.parents, hierarchy.leaves);
+	key->only_table = list_length(hierarchy.leaves) == 1 ? linitial_oid(hierarchy.leaves) : InvalidOid;
 	foreach(lc, hierarchy.leaves)
 	{
 		Relation	leaf = try_relation_open(lfirst_oid(lc), AccessShareLock);
@@ -266,6 +267,26 @@ part_has_one_stored_form(const HtableKeyPart *part)
 		return false;
 	return column->codec->canonical &&
 		htable_type_gives_unique_keys(column->typid, column->typmod, column->collation, column->codec->encoding);
+}
+
+const char *
+htable_why_row_key_is_no_primary_key(const HtableMapping *mapping)
+{
+	const HtableUniqueKey *key = htable_describe_unique_row_key(mapping->relid);
+	bool		has_other_writers = !mapping->options->exclusive && mapping->options->local_definition == NULL;
+
+	if (key == NULL || mapping->as_of != NULL)
+		return "It shows no row key, or can show several rows for one.";
+	for (int i = 0; i < mapping->nkeys && key->obstacle == NULL; i++)
+	{
+		if (!mapping->keys[i].column->not_null)
+			return psprintf("Its key column \"%s\" is not declared NOT NULL.", mapping->keys[i].column->name);
+		if (has_other_writers && !part_has_one_stored_form(&mapping->keys[i]))
+			return psprintf("Other programs can store one value of its key column \"%s\" as different row keys. "
+							"Give the column the format \"canonical\", or the table the option \"exclusive\".",
+							mapping->keys[i].column->name);
+	}
+	return key->obstacle;
 }
 
 static bool

@@ -109,7 +109,7 @@ preload();
 migrate('remove_index :users, name: "moved"', '');
 migrate('add_index :users, :city', 'on_city');
 migrate('add_index :users, :city, if_not_exists: true', 'on_city');
-migrate('add_index :users, :city unless index_exists?(:users, :city)', 'on_city', qr/already exists/);
+migrate('add_index :users, :city unless index_exists?(:users, :city)', 'on_city');
 migrate('remove_index :users, :city', 'on_city', qr/No indexes found/);
 migrate('revert { add_index :users, :city }', 'on_city', qr/No indexes found/);
 migrate('rename_column :users, :city, :town', 'on_city');

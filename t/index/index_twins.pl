@@ -1,6 +1,7 @@
 # index_twins.pl - random transactions with indexes, savepoints and DDL give the rows and SQLSTATEs of a local table.
 #
 # A foreign table of a second server has the same rows.  It may write them only while there is no index.
+# In one layout the statements go through a parent of htable_add_parent.
 # No statement's outcome depends on the order of its rows, since HBase's indexes are checked when a statement ends.
 use strict;
 use warnings;
@@ -24,7 +25,7 @@ my %values = (
 	s => [ map {"'$_'"} '', 'x', 'x ', 'xy', 'y' ], n => [ 0 .. 3 ]);
 my @columns = qw(id a u d f s n);
 my %types = (a => 'int4', u => 'text', d => 'numeric', f => 'float8', s => 'char(2)', n => 'int4');
-my (%seen, @log, $has_run_ddl, $redeclaration);
+my (%seen, @log, $has_run_ddl, $redeclaration, $stored, $drop);
 
 sub value_of { my ($column) = @_; return $column ne 'id' && chance(0.15) ? 'NULL' : pick(@{ $values{$column} }) }
 sub row { my %given = @_; return '(' . join(', ', map { $given{$_} // value_of($_) } @columns) . ')' }
@@ -107,7 +108,7 @@ sub attempt_to_bypass_indexes
 	$foreign->do("SAVEPOINT bypass; SET LOCAL htable_fdw.write_mode = $mode");
 	my $write = write_of_second_table();
 	only_foreign(chance(0.5) ? ($write, 'SQLSTATE 0A000') :
-		("DROP FOREIGN TABLE t, second CASCADE; $redeclaration; $write; SELECT 1", 1));
+		("$drop; $redeclaration; $write; SELECT 1", 1));
 	return $foreign->do('ROLLBACK TO bypass; RELEASE bypass');
 }
 
@@ -150,7 +151,7 @@ sub statement
 # A later build would repair a missing entry, so the indexes are checked after each transaction with DDL.
 sub check_entries
 {
-	only_foreign(q{SELECT reason FROM htable_check_table('t') WHERE bad > 0}, '') if $has_run_ddl;
+	only_foreign("SELECT reason FROM htable_check_table('$stored') WHERE bad > 0", '') if $has_run_ddl;
 	return $has_run_ddl = 0;
 }
 
@@ -174,7 +175,7 @@ sub transaction
 $_->do('SET client_min_messages = warning') for $local, $foreign;
 $local->do('CREATE SCHEMA twin; CREATE SCHEMA twin_away; CREATE SCHEMA public_away; SET search_path = twin');
 $t->make_server($foreign, 'second', bootstrap => "$ENV{HTABLE_RS_ADDRESS},$ENV{HTABLE_MASTER_ADDRESS}");
-for my $layout ('plain', 'salted')
+for my $layout ('plain', 'salted', 'parent')
 {
 	my $name = $t->table($layout);
 	my $salt = $layout eq 'salted';
@@ -195,14 +196,17 @@ for my $layout ('plain', 'salted')
 	$redeclaration = join '; ', create_foreign($without_n, 'second', $name);
 	$foreign->do($redeclaration =~ s/SERVER hbase/SERVER second/r);
 	$local->do('CREATE VIEW second AS SELECT id, a, u, d, f, s FROM t');
+	($stored, $drop) = $layout eq 'parent' ? ('t_hbase', 'DROP TABLE t CASCADE; DROP FOREIGN TABLE second') :
+		('t', 'DROP FOREIGN TABLE t, second CASCADE');
+	$foreign->do(q{SELECT htable_add_parent('t')}) if $layout eq 'parent';
 	# Rows that few predicates match make the indexes worth using.
 	both($_) for q{INSERT INTO t SELECT i, i, 'z' || i, -i, -i, 'z', 0 FROM generate_series(1000, 2500) i},
 		first_indexes(), 'ANALYZE t', 'CREATE VIEW shown AS SELECT id, a, u FROM t';
 	is(eval { transaction() for 1 .. $transactions / 2; both('TABLE t'); '' } // $@, '',
-		"$layout keys: equal outcomes");
+		"$layout: equal outcomes");
 	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
-	is(outcome($foreign, q{SELECT reason FROM htable_check_table('t') WHERE bad > 0}), '', 'no entry is missing');
-	$foreign->do('DROP FOREIGN TABLE t, second CASCADE');
+	is(outcome($foreign, "SELECT reason FROM htable_check_table('$stored') WHERE bad > 0"), '', 'no entry is missing');
+	$foreign->do($drop);
 	$local->do('DROP TABLE t CASCADE');
 }
 cmp_ok($seen{index}, '>', $transactions / 20, 'queries have used the indexes');

@@ -31,7 +31,8 @@ SQL
 my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|htable_move(_back)?|htable_split_keys'
 	. '|htable_incomplete_commits|htable_commit_(rows|finish|forget)|htable_set_endpoint|htable_key_ranges'
 	. '|htable_redo|htable_refuse_change|htable_check_index_command|htable_(defined_|unused_)?indexes'
-	. '|htable_commit_attempts|htable_stat_servers_1_7|htable_load_before_(drop|select)';
+	. '|htable_commit_attempts|htable_stat_servers_1_7|htable_load_before_(drop|select)'
+	. '|htable_(add|remove)_parent|htable_parent_(obstacles|statements)';
 my $changed_in_1_3 =
 	qr/htable_keep_|htable_accept_using|^table .*htable_mirror_list$|^view .*htable_stat_servers$|$added_in_1_3/;
 

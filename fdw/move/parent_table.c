@@ -1,0 +1,127 @@
+/*
+ * parent_table.c
+ *		htable_add_parent and htable_remove_parent: a partitioned table with a primary key over one foreign table.
+ *
+ * PostgreSQL refuses a primary key on a foreign table, but ALTER TABLE ONLY gives one to its parent.  The key's index
+ * stays invalid, so the planner ignores it, while tools find it and pg_dump restores it.
+ *
+ * The SQL functions htable_parent_obstacles and htable_parent_statements decide what is done.  This file supplies the
+ * row key and the indexes, and runs the statements as the table's owner, since they parse the owner's expressions.
+ */
+#include "table_move.h"
+
+#include "fdw/apply/apply.h"
+#include "fdw/plan/plan.h"
+
+#include "catalog/partition.h"
+#include "catalog/pg_inherits.h"
+#include "commands/defrem.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+PG_FUNCTION_INFO_V1(htable_add_parent);
+PG_FUNCTION_INFO_V1(htable_remove_parent);
+
+static const char *
+extension_schema(FunctionCallInfo fcinfo)
+{
+	return quote_identifier(get_namespace_name(get_func_namespace(fcinfo->flinfo->fn_oid)));
+}
+
+/* Gives the table's name to a new parent with a key of these columns and this name, or to its partition. */
+static void
+hand_over_name(const HtableTableMove *move, const char *schema, const char *former, List *key, const char *key_name)
+{
+	htable_move_run_sql_list(move, htable_move_run_sql(move, "SELECT %s.htable_parent_statements($1, %s, %s, %s)",
+													   schema, quote_literal_cstr(former),
+													   htable_move_key_as_sql_array(key),
+													   quote_literal_cstr(key_name)));
+}
+
+/* PostgreSQL refuses unique indexes on the parent, so tools see only the others. */
+static void
+show_indexes_on_parent(const HtableTableMove *move)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_load_index_definitions(move->relid))
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+
+		if (index->is_unique || index->is_invalid)
+			continue;
+		htable_move_run_sql(move, "%s", htable_index_definition_sql(move->qualified, index));
+		if (index->comment != NULL)
+			htable_move_run_sql(move, "COMMENT ON INDEX %s IS %s",
+								quote_qualified_identifier(get_namespace_name(get_rel_namespace(move->relid)),
+														   index->name), quote_literal_cstr(index->comment));
+	}
+}
+
+/* SQL function htable_add_parent(foreign_table, partition_name). */
+Datum
+htable_add_parent(PG_FUNCTION_ARGS)
+{
+	HtableTableMove *move;
+	const HtableMapping *mapping;
+	const char *obstacle;
+	const char *key_name;
+	Oid			schema;
+	bool		has_table_name;
+	List	   *key = NIL;
+
+	if (PG_ARGISNULL(0))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("the foreign table must not be null")));
+	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_add_parent()");
+	mapping = htable_ddl_readable(move->relid);
+	if ((obstacle = htable_why_row_key_is_no_primary_key(mapping)) != NULL)
+		move->obstacles = list_make1(pstrdup(obstacle));
+	htable_parent_find_obstacles(move, extension_schema(fcinfo));
+	htable_move_raise_if_obstacles(move, psprintf("cannot add a parent to foreign table \"%s\"", move->relname));
+	schema = get_rel_namespace(move->relid);
+	for (int i = 0; i < mapping->nkeys; i++)
+		key = lappend_int(key, mapping->keys[i].column->attnum);
+	if ((key_name = htable_key_constraint_name(mapping)) == NULL || OidIsValid(get_relname_relid(key_name, schema)))
+		key_name = ChooseRelationName(move->relname, NULL, "pkey", schema, true);
+	has_table_name = htable_migrate_get_option(move->relid, 0, "table_name") != NULL;
+	if (!has_table_name)
+		htable_migrate_set_option(move->relid, 0, "table_name", move->relname);
+	hand_over_name(move, extension_schema(fcinfo), !PG_ARGISNULL(1) ? text_to_cstring(PG_GETARG_TEXT_PP(1)) :
+				   ChooseRelationName(move->relname, NULL, "hbase", schema, false), key, key_name);
+	show_indexes_on_parent(move);
+	htable_migrate_set_option(move->relid, 0, "added_parent", has_table_name ? "true" : "table_name");
+	if (htable_move_run_sql(move, "SELECT 1 FROM pg_trigger WHERE tgrelid = $1") != NIL)
+		ereport(NOTICE, (errmsg("row triggers now get the name \"%s\" in TG_TABLE_NAME", get_rel_name(move->relid))));
+	/* Joins and GROUP BY are planned with the parent's own statistics. */
+	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0") != NIL)
+		htable_move_run_sql(move, "ANALYZE %s", move->qualified);
+	htable_move_end_call(move);
+	PG_RETURN_VOID();
+}
+
+/* SQL function htable_remove_parent(parent).  After htable_move_back the partition is a local table. */
+Datum
+htable_remove_parent(PG_FUNCTION_ARGS)
+{
+	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_remove_parent()");
+	Oid			partition = get_default_partition_oid(move->relid);
+	const char *added;
+
+	if (!OidIsValid(partition) || list_length(find_all_inheritors(move->relid, AccessExclusiveLock, NULL)) != 2)
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is not a partitioned table that has only a default partition", move->relname)));
+	htable_parent_find_obstacles(move, extension_schema(fcinfo));
+	htable_move_raise_if_obstacles(move, psprintf("cannot remove parent \"%s\"", move->relname));
+	hand_over_name(move, extension_schema(fcinfo), psprintf("htable_%u", move->relid), NIL, "");
+	if (htable_is_hbase_foreign_table(partition) && (added = htable_table_options(partition)->added_parent) != NULL)
+	{
+		/* A table with indexes always has a table_name. */
+		if (strcmp(added, "table_name") == 0 && htable_load_index_definitions(partition) == NIL &&
+			strcmp(move->relname, htable_table_options(partition)->table_name) == 0)
+			htable_migrate_set_option(partition, 0, "table_name", NULL);
+		htable_migrate_set_option(partition, 0, "added_parent", NULL);
+	}
+	htable_move_end_call(move);
+	PG_RETURN_VOID();
+}
