@@ -1,4 +1,4 @@
--- With the settings and the example of docker/compose.yaml, an upsert can begin a session, ROLLBACK
+-- With the settings of docker/compose.yaml and the README's server, an upsert can begin a session, ROLLBACK
 -- undoes a write, and a mirror follows its table.  .ci/images then expects only Emma in book_here.
 SELECT htable_create_table('hbase', 'book', '"cf"');
 CREATE FOREIGN TABLE book (id text OPTIONS (column ':key') COLLATE "C", title text)

@@ -4,10 +4,7 @@
 #   PGPASSWORD=postgres psql -h 127.0.0.1 -U postgres
 #
 # PostgreSQL shares HBase's network, because the ZooKeeper inside HBase's JVM
-# listens on the loopback address only.  So in SQL the cluster is
-#   CREATE EXTENSION htable_fdw;
-#   CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '127.0.0.1:2181', write_mode 'transaction');
-#   CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;
+# listens on the loopback address only.  So the quorum is 127.0.0.1:2181,
 # and PostgreSQL's port is published here, on the host's loopback address only.
 name: htable_fdw
 

@@ -31,7 +31,7 @@ jobs:
           - {options: --pg 18, hbase: 2.6.4}
           - {options: --pg 19, hbase: 2.6.4}
           - {options: --assert, hbase: 2.6.4}
-          - {options: --pg 15, hbase: 2.5.12}
+          - {options: --pg 15, hbase: 2.5.13}
           - {options: --pg 15, hbase: 3.0.0-alpha-4}
           - {options: --pg 15, hbase: 2.4.9, java8: true}
           - {options: --pg 15, hbase: 2.2.7, java8: true}
@@ -82,12 +82,16 @@ jobs:
       options: --init --privileged
     timeout-minutes: 60
     steps:
-      - name: Add git
+      - name: Add git, and what installs micromamba
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends git ca-certificates
+          apt-get install -y --no-install-recommends git ca-certificates curl bzip2
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v4
+      # The sandbox fetches an old glibc with micromamba.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: ./sandbox package
       - if: failure() || cancelled()
         uses: actions/upload-artifact@v4

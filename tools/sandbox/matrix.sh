@@ -5,7 +5,7 @@
 
 # PG:HBASE, where PG is a major version or "assert".  .github/workflows/test.yml has the same runs.
 MATRIX_PAIRS='15:2.6.4 16:2.6.4 17:2.6.4 18:2.6.4 19:2.6.4 assert:2.6.4
-    15:2.5.12 15:3.0.0-alpha-4 15:2.4.9 15:2.2.7 15:2.0.2'
+    15:2.5.13 15:3.0.0-alpha-4 15:2.4.9 15:2.2.7 15:2.0.2'
 
 matrix_main() {
     local pair passed=0 failed=0 begin sum log full

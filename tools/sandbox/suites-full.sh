@@ -1,6 +1,6 @@
 # suites-full.sh - `sandbox test --full`: its parts, what they need, and those that only it has:
 # applications of Python; PostgreSQL's regression files and isolation specs; t/full/*.pl on the
-# cluster, and with Apache Phoenix; `sandbox pipeline` and `sandbox package`.
+# cluster, and with Apache Phoenix; `sandbox pipeline`, `sandbox package` and the container images.
 #
 # No part relies on another.  What several need is set up once, before the first of them, since
 # parts run side by side.  parts.sh remembers those that passed.
@@ -58,6 +58,7 @@ bulk_cluster     -                    t/full/bulk_cluster.pl on a cluster that c
 bulk_kerberos    -                    t/full/bulk_kerberos.pl on an HBase and an HDFS with Kerberos
 pipeline         -                    ./sandbox pipeline
 package          servers              ./sandbox package
+images           -                    .ci/images, and actionlint on the workflows
 mirror_chaos     -                    t/full/mirror_chaos.pl on a cluster with Apache Phoenix
 PARTS
 }
@@ -167,6 +168,7 @@ suite_beside() {
     suite_part bulk_kerberos suite_bulk_kerberos
     suite_part pipeline suite_steps pipeline
     suite_part package suite_steps package
+    suite_part images suite_images
 }
 
 # The first part that runs starts the cluster, and it stays up for the others.
@@ -404,6 +406,34 @@ suite_steps() {
     failed=$(grep -c '^not ok ' "$log" || true)
     if [ "$code" != 0 ] && [ "$failed" = 0 ]; then failed=1; fi
     test_left "$1" "$(grep -c '^ok ' "$log" || true)" "$failed" $((SECONDS - begin))
+}
+
+# .ci/images lets Maven use this user's repository, which jars_provide has filled.
+suite_images() {
+    local begin=$SECONDS log failed=0 tool
+    log=$(test_log images)
+    PACKAGES_ALSO=images_packages_missing packages_ensure
+    (
+        set -e
+        jars_provide
+        for tool in actionlint docker-compose; do
+            if command -v "$tool" >/dev/null; then continue; fi
+            conda_ensure "$tool" "$tool" "$CACHE/$tool" 200
+            PATH=$PATH:$CACHE/$tool/bin
+        done
+        actionlint "$ROOT"/.github/workflows/*.yml && echo "ok - actionlint accepts the workflows" &&
+            as_root env "PATH=$PATH:/usr/sbin" "HOME=$HOME" /usr/bin/python3 "$ROOT/.ci/images"
+    ) >"$log" 2>&1 || failed=1
+    say "$(grep '^# The images' "$log")"
+    test_left images "$(grep -c '^ok - ' "$log" || true)" "$failed" $((SECONDS - begin))
+}
+
+images_packages_missing() {
+    if docker info >/dev/null 2>&1; then return; fi
+    command -v buildah >/dev/null || echo buildah
+    command -v ip >/dev/null || echo iproute2
+    command -v pgrep >/dev/null || echo procps
+    command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || echo debootstrap
 }
 
 # suite_own NAME SETTING...: t/full/NAME.pl in a sandbox of its own, with these settings.

@@ -68,7 +68,7 @@ versions_hbase() {
     case $1 in
         2.[0-4].*|2.*-*|[!2]*) export HTABLE_HBASE_VERSION=$1 ;;
         2.*) export HTABLE_HBASE_VERSION=$1-hadoop3 ;;
-        *)   die "--hbase wants a version, such as 2.5.12" ;;
+        *)   die "--hbase wants a version, such as 2.5.13" ;;
     esac
 }
 

@@ -1,0 +1,26 @@
+# Stand-ins for the base images of docker/Dockerfile, for .ci/images on a machine without Docker.
+# The context is a Debian 12 from debootstrap.
+FROM scratch AS debian
+COPY . /
+ENV DEBIAN_FRONTEND=noninteractive LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin:/sbin:/bin
+RUN printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d
+
+FROM debian AS java
+RUN apt-get update && apt-get install -y --no-install-recommends openjdk-17-jre-headless maven
+
+# PostgreSQL comes from the last point release.  The security archive is added afterwards, so this image is usually
+# older than its package archive, as is an official image that was pulled some months ago.
+FROM debian AS postgres
+ARG MIRROR
+RUN apt-get update && apt-get install -y --no-install-recommends postgresql-common gosu \
+ && echo 'create_main_cluster = false' >>/etc/postgresql-common/createcluster.conf \
+ && apt-get install -y --no-install-recommends postgresql-15 \
+ && dpkg-query -W -f '${Version}' postgresql-15 >/base-version \
+ && echo "deb ${MIRROR%/}-security bookworm-security main" >>/etc/apt/sources.list
+RUN printf '%s\n' '#!/bin/sh -e' 'install -d -o postgres "$PGDATA"' \
+      '[ -s "$PGDATA/PG_VERSION" ] || gosu postgres bash -c "initdb -A scram-sha-256 --pwfile=<(echo $POSTGRES_PASSWORD)"' \
+      'exec gosu postgres "$@"' >/entrypoint && chmod +x /entrypoint
+# The last two settings only shorten the build.
+ENV PG_MAJOR=15 PATH=/usr/lib/postgresql/15/bin:$PATH COPT=-O0 PRECOMPILE=yes
+STOPSIGNAL SIGINT
+ENTRYPOINT ["/entrypoint"]
