@@ -663,9 +663,9 @@ LANGUAGE sql STRICT STABLE SET search_path = pg_catalog, pg_temp AS $$
            UNION ALL SELECT tableoid, oid FROM pg_class
                       WHERE oid = objid AND (relkind IN ('S', 'I') OR relispartition) AND refobjid = source
                         AND deptype = 'a')
-     -- A view is defined anew by the table's owner.  With ONLY it would show no rows of a parent.
-     AND (v.relkind = 'v' AND v.relowner = s.relowner AND refobjid = source
-          AND strpos(pg_get_viewdef(v.oid), 'ONLY ' || source) = 0) IS NOT TRUE
+     -- A view is defined anew by the table's owner.  ONLY and tableoid would change their meaning.
+     AND (v.relkind = 'v' AND v.relowner = s.relowner AND v.relpersistence <> 't' AND refobjid = source
+          AND refobjsubid >= 0 AND strpos(pg_get_viewdef(v.oid), 'ONLY ' || source) = 0) IS NOT TRUE
 $$;
 COMMENT ON FUNCTION htable_parent_obstacles(regclass) IS
   'lists the reasons for a refusal; called by htable_add_parent and htable_remove_parent';
@@ -674,7 +674,7 @@ COMMENT ON FUNCTION htable_parent_obstacles(regclass) IS
 -- triggers and views.  The key is that of a new parent.
 CREATE FUNCTION htable_parent_statements(source regclass, former_name name, key int2[], key_name name)
 RETURNS SETOF text
-LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp SET datestyle = ISO SET intervalstyle = postgres AS $$
   WITH t AS (
     SELECT s.relname, s.relowner, s.relacl, s.relnamespace::regnamespace AS schema, p.oid::regclass AS partition,
            format('%s.%I', s.relnamespace::regnamespace, former_name) AS former,

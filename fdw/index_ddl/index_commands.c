@@ -143,7 +143,7 @@ current_relation_named(const RangeVar *name)
 
 	AcceptInvalidationMessages();
 	relid = RangeVarGetRelid(name, NoLock, true);
-	return name->inh && OidIsValid(table_under_parent(relid)) ? table_under_parent(relid) : relid;
+	return OidIsValid(table_under_parent(relid)) ? table_under_parent(relid) : relid;
 }
 
 /* Returns the table if it has an own constraint of this name, or with NULL any own index; otherwise InvalidOid. */
@@ -387,6 +387,17 @@ parse_comment(HtableIndexCommand *command, const CommentStmt *stmt)
 	add_action(command, action);
 }
 
+/*
+ * Does the statement only show an index on a parent?  ONLY asks for that, unless the index is unique, which it would
+ * then not be.  An analyzed statement comes from show_index_on_parent.
+ */
+static bool
+only_shows_index(const IndexStmt *stmt)
+{
+	return stmt->transformed || (!stmt->relation->inh && !stmt->unique &&
+								 OidIsValid(table_under_parent(RangeVarGetRelid(stmt->relation, NoLock, true))));
+}
+
 /* Changes and locks nothing. */
 static HtableIndexCommand
 parse_command(const Node *stmt)
@@ -396,9 +407,8 @@ parse_command(const Node *stmt)
 		IsA(stmt, AlterTableStmt) ? current_relation_named(((const AlterTableStmt *) stmt)->relation) : InvalidOid
 	};
 
-	/* An analyzed statement comes from show_index_on_parent, or from a move to a local table. */
 	if (IsA(stmt, IndexStmt) && htable_is_hbase_foreign_table(command.relid) &&
-		!((const IndexStmt *) stmt)->transformed)
+		!only_shows_index((const IndexStmt *) stmt))
 	{
 		command.builds = list_make1(copyObjectImpl(stmt));
 		command.concurrently = ((const IndexStmt *) stmt)->concurrent;

@@ -6,6 +6,10 @@
  */
 #include "migrate.h"
 
+#include "fdw/plan/plan.h"
+
+#include "catalog/partition.h"
+#include "catalog/pg_constraint.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
@@ -116,6 +120,27 @@ verify_rows_against_options(Relation rel, HtableMapping *mapping, const Verifica
 	return true;
 }
 
+/* PostgreSQL trusts the primary key of htable_add_parent, so the row key must keep its columns, and stay unique. */
+static void
+check_key_of_added_parent(const HtableMapping *mapping)
+{
+	Oid			parent = get_partition_parent(mapping->relid, true);
+	Oid			constraint;
+	Bitmapset  *key = get_primary_key_attnos(parent, true, &constraint);
+	const char *obstacle = htable_why_row_key_is_no_primary_key(mapping);
+
+	for (int i = 0; i < mapping->nkeys && obstacle == NULL; i++)
+	{
+		if (!bms_is_member(get_attnum(parent, mapping->keys[i].column->name) - FirstLowInvalidHeapAttributeNumber, key))
+			obstacle = psprintf("The row key would have the column \"%s\".", mapping->keys[i].column->name);
+	}
+	if (key != NULL && obstacle != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("these options of foreign table \"%s\" contradict its parent's primary key", mapping->relname),
+				 errdetail_internal("%s", obstacle), errhint("Call htable_remove_parent first.")));
+}
+
 void
 htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *stmt)
 {
@@ -130,6 +155,8 @@ htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *
 		htable_migrate_notice_unverified(migration->rel, "its new options, since the declaration is not valid yet");
 		return;
 	}
+	if (mapping->options->added_parent != NULL && migration->rel->rd_rel->relispartition)
+		check_key_of_added_parent(mapping);
 	scope = find_what_needs_verification(migration, mapping, stmt);
 	if (scope.attnos == NULL && !scope.checks_row_marker && !scope.indexes)
 		return;

@@ -18,6 +18,7 @@
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "utils/memutils.h"
+#include "utils/rls.h"
 
 /* RETURNING cannot show what rows do not have; it is tried when they are written. */
 static void
@@ -152,6 +153,23 @@ refuse_read_only(const EState *estate, CmdType operation)
 	htable_refuse_if_read_only(command);
 }
 
+/* An INSERT that overwrites rows would give the role those that a policy hides, with the cells that it omits. */
+static void
+refuse_overwrite_under_row_security(const HtableModify *modify)
+{
+	const HtableTableOptions *options = modify->mapping->options;
+	const ResultRelInfo *parent = modify->relinfo->ri_RootResultRelInfo;
+
+	if (options->added_parent != NULL && parent != NULL &&
+		(options->insert_mode == HTABLE_INSERT_MODE_UPSERT || options->write_mode == HTABLE_WRITE_BULK) &&
+		check_enable_rls(RelationGetRelid(parent->ri_RelationDesc), modify->userid, true) == RLS_ENABLED)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot insert into table \"%s\" under row security",
+						RelationGetRelationName(parent->ri_RelationDesc)),
+				 errdetail("The option \"insert_mode\" or \"write_mode\" of its partition lets INSERT overwrite any row.")));
+}
+
 HtableModify *
 htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, bool may_load, bool explain_only,
 					const HtableModify *before)
@@ -167,7 +185,10 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->mapping = htable_mapping_make(RelationGetRelid(relinfo->ri_RelationDesc));
 	modify->sentinel = find_sentinel(modify->mapping);
 	if (operation == CMD_INSERT)
+	{
 		htable_indexes_check_write(modify->mapping, modify->userid, operation, NULL);
+		refuse_overwrite_under_row_security(modify);
+	}
 	modify->policy = operation == CMD_INSERT ? WCO_RLS_INSERT_CHECK : WCO_RLS_UPDATE_CHECK;
 	modify->tables = before != NULL ? before->tables : tables_of(estate);
 	modify->has_triggers = before != NULL ? before->has_triggers : htable_statement_has_triggers(estate);

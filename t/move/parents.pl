@@ -52,7 +52,8 @@ CREATE TRIGGER each_statement AFTER INSERT OR UPDATE OF year ON book EXECUTE FUN
 CREATE TRIGGER each_row AFTER INSERT ON book FOR EACH ROW WHEN (NEW.year > 0) EXECUTE FUNCTION note();
 CREATE TRIGGER never AFTER INSERT ON book FOR EACH ROW EXECUTE FUNCTION note();
 ALTER TABLE book DISABLE TRIGGER never, ENABLE ALWAYS TRIGGER each_statement;
-CREATE VIEW old_book WITH (security_barrier) AS SELECT id, year FROM book WHERE year < 1900 WITH CHECK OPTION;
+CREATE VIEW old_book WITH (security_barrier) AS SELECT id, year, timestamptz '2020-01-02 00:00Z' AS at FROM book
+  WHERE year < 1900 WITH CHECK OPTION;
 COMMENT ON TABLE book IS 'it''s a table'; COMMENT ON COLUMN book.year IS 'a column';
 COMMENT ON CONSTRAINT titled ON book IS 'a check'; COMMENT ON CONSTRAINT book_key ON book IS 'a key';
 COMMENT ON TRIGGER never ON book IS 'a trigger'; COMMENT ON SEQUENCE book_id_seq IS 'a sequence';
@@ -75,6 +76,7 @@ SQL
 # ---- adding and removing ----
 
 my $before = schema();
+$db->do(q{SET datestyle = 'SQL, DMY'; SET timezone = 'Asia/Kolkata'});
 my @tables = ('book', '"A ""pair"""', $hbase{plain}, "imported.$hbase{plain}");
 like(messages_of($db, q{SELECT htable_add_parent('book')}), qr/^NOTICE: +row triggers .*book_hbase.*\n\z/,
 	'a notice says that row triggers see another name');
@@ -145,8 +147,9 @@ foreach my $case (
 	[ 'DROP INDEX CONCURRENTLY c', q{}, q{} ],
 	[ 'BEGIN; CREATE INDEX c ON book (title); DROP INDEX book_year; ROLLBACK', q{}, q{} ],
 	[ 'CREATE UNIQUE INDEX c ON book (shelf)', 'c', q{} ],
-	[ 'DROP INDEX c; ALTER TABLE book ADD UNIQUE (shelf)', 'book_shelf_key', q{} ],
-	[ 'ALTER TABLE book DROP CONSTRAINT book_shelf_key; CREATE INDEX c ON ONLY book (title)', q{}, 'c' ],
+	[ 'DROP INDEX c; CREATE UNIQUE INDEX c ON ONLY book (id, shelf)', 'c', q{} ],
+	[ 'DROP INDEX c; ALTER TABLE ONLY book ADD UNIQUE (shelf)', 'book_shelf_key', q{} ],
+	[ 'ALTER TABLE ONLY book DROP CONSTRAINT book_shelf_key; CREATE INDEX c ON ONLY book (title)', q{}, 'c' ],
 	[ 'DROP INDEX c', q{}, q{} ])
 {
 	my ($sql, $in_hbase, $shown) = @{$case};
@@ -170,6 +173,17 @@ foreach my $setting ('max_parallel_workers_per_gather = 0', 'enable_partitionwis
 		'... with right results');
 	$db->do('ROLLBACK');
 }
+
+# ---- options of the partition ----
+
+my $alter = "ALTER FOREIGN TABLE $hbase{plain}_hbase";
+is(state_of($db, "$alter $_"), '0A000', "the key forbids $_") for q{ALTER id OPTIONS (SET column 'id')},
+	q{OPTIONS (shape 'versions')}, q{ALTER id OPTIONS (SET column 'id'), ALTER n OPTIONS (column ':key')};
+$db->do("GRANT ALL ON $hbase{plain} TO $reader; ALTER TABLE $hbase{plain} ENABLE ROW LEVEL SECURITY;"
+	. " CREATE POLICY p ON $hbase{plain} USING (n = 0)");
+my $insert = "SET LOCAL ROLE $reader; INSERT INTO $hbase{plain} VALUES ('1', 0)";
+is(state_of($db, "$alter OPTIONS (insert_mode 'upsert'); $insert"), '42501', 'INSERT overwrites no hidden row');
+is(state_of($db, $insert), '23505', '... and is checked as usual without that option');
 
 # ---- concurrent upserts ----
 
@@ -213,7 +227,8 @@ is_refused('add', 'f', declare(q{id text OPTIONS (column ':key') NOT NULL}) . ";
 	[ 'materialized view public.m', 'CREATE MATERIALIZED VIEW m AS TABLE f WITH NO DATA' ],
 	[ 'view public.v', 'CREATE VIEW v AS SELECT id FROM ONLY f' ],
 	[ 'view public.v', 'CREATE VIEW v AS SELECT f FROM f' ],
-	[ 'view public.v', 'RESET ROLE; CREATE VIEW v AS TABLE f' ],
+	[ 'view public.v', q{CREATE VIEW v AS SELECT id FROM f WHERE tableoid = 'f'::regclass} ],
+	[ 'view v', 'CREATE TEMP VIEW v AS TABLE f' ], [ 'view public.v', 'RESET ROLE; CREATE VIEW v AS TABLE f' ],
 	[ 'function public.g', q{CREATE FUNCTION g(f) RETURNS int RETURN 1} ],
 	[ 'function public.g', q{CREATE FUNCTION g() RETURNS bigint RETURN (SELECT count(*) FROM f)} ],
 	[ 'children', 'CREATE TABLE child () INHERITS (f)' ],

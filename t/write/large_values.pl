@@ -70,7 +70,9 @@ for my $mode (sort keys %mode)
 	{
 		$db->do($sql =~ s/@/twin/gr);
 		my $bytes = received($sql =~ s/@/$mode/gr);
-		cmp_ok($bytes, '<', VALUE_BYTES, "$mode: $sql") if $mode eq 'through' || !release_is_before('2.4');
+		# Old servers test one cell, so the weak check of a NULL or a DELETE reads the row again.
+		next if $mode eq 'through' ? $sql =~ /IS NULL|DELETE/ && release_is_before('2.3') : release_is_before('2.4');
+		cmp_ok($bytes, '<', VALUE_BYTES, "$mode: $sql");
 	}
 	$db->do($_) for map { (s/@/twin/gr, s/@/$mode/gr) } grep { $is_possible->($_) } @using;
 	is(contents($mode), contents('twin'), "$mode: the rows equal those of a local table");
