@@ -102,7 +102,7 @@ find_key_in_run(HtableRun *run, rc_bytes key, HtableRunRecord *record)
 	if (htable_run_surely_lacks_key(run, key))
 		return false;
 	htable_run_seek(run, key);
-	return htable_run_peek(run, record) && rc_bytes_equal(record->key, key);
+	return htable_run_peek(run, key, record);
 }
 
 /* ---- by a key ---- */
@@ -253,11 +253,10 @@ peek_least_next_key(const HtablePending *pending, int index, rc_bytes *key)
 		least = pending->rows[index]->key;
 	foreach(lc, pending->runs)
 	{
-		HtableRunRecord record;
+		rc_bytes	next;
 
-		if (htable_run_peek(lfirst(lc), &record) &&
-			(least.data == NULL || htable_bytes_compare(record.key, least) < 0))
-			least = record.key;
+		if (htable_run_next_key(lfirst(lc), &next) && (least.data == NULL || htable_bytes_compare(next, least) < 0))
+			least = next;
 	}
 	if (least.data == NULL)
 		return false;
@@ -286,7 +285,7 @@ htable_pending_read_in_key_order(HtablePending *pending, rc_bytes from, bool inc
 		{
 			HtableRunRecord record;
 
-			if (!htable_run_peek(lfirst(lc), &record) || !rc_bytes_equal(record.key, key))
+			if (!htable_run_peek(lfirst(lc), key, &record))
 				continue;
 			merge_spilled_version(pending, &sum, record.data, before);
 			htable_run_advance(lfirst(lc));

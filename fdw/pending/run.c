@@ -3,7 +3,8 @@
  *		Sorted runs on disk.
  *
  * Readers mostly move forward from key to key, so the last block that was read stays in memory, with the offset of
- * the next record.
+ * the next record.  A large transaction has many runs, so a block is read only when one of its records is needed, and a
+ * buffer that large records have enlarged is freed after them.
  */
 #include "run.h"
 #include "pending.h"
@@ -12,6 +13,7 @@
 #include "utils/memutils.h"
 
 #define RUN_BLOCK_TARGET_BYTES	(64 * 1024)	/* Bytes after which a new block begins. */
+#define RUN_SMALL_RECORD_BYTES	1024	/* Blocks of such records keep their buffer. */
 
 /* Minimum number of records for a Bloom filter.  A filter takes at least 1 MB, so smaller runs are just searched. */
 #define BLOOM_FILTER_MIN_RECORDS	10000
@@ -39,7 +41,8 @@ struct HtableRun
 	rc_bytes	last_key;		/* Key of the run's last record. */
 	bloom_filter *filter;		/* Bloom filter of the keys; NULL for a small run. */
 	StringInfoData buffer;		/* The block that is being written, or the one that was read last. */
-	int			block;			/* Index of the block in `buffer` while reading; -1 if there is none. */
+	int			block;			/* Index of the next record's block; -1 before the first seek. */
+	bool		is_in_buffer;	/* That block has been read. */
 	int			read_offset;	/* Offset of the next record in `buffer`. */
 };
 
@@ -110,6 +113,22 @@ record_key_at_offset(const HtableRun *run, int offset, RunRecordHeader *head)
 	return (rc_bytes) {(const uint8_t *) run->buffer.data + offset + sizeof(RunRecordHeader), head->key_len};
 }
 
+/* Positions the run at the start of a block, without reading it. */
+static void
+go_to_block(HtableRun *run, int block)
+{
+	if (run->buffer.len > RUN_BLOCK_TARGET_BYTES + RUN_SMALL_RECORD_BYTES)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(run));
+
+		pfree(run->buffer.data);
+		initStringInfo(&run->buffer);
+		MemoryContextSwitchTo(caller);
+	}
+	run->block = block;
+	run->is_in_buffer = false;
+}
+
 void
 htable_finish_writing_run(HtableRun *run)
 {
@@ -119,8 +138,10 @@ htable_finish_writing_run(HtableRun *run)
 	for (int offset = 0; offset < run->buffer.len; offset += sizeof(head) + head.key_len + head.data_len)
 		run->last_key = record_key_at_offset(run, offset, &head);
 	run->last_key = htable_bytes_copy(run->last_key);
-	MemoryContextSwitchTo(caller);
 	write_block(run);
+	pfree(run->buffer.data);
+	initStringInfo(&run->buffer);
+	MemoryContextSwitchTo(caller);
 }
 
 int64
@@ -146,17 +167,18 @@ htable_run_close(HtableRun *run)
 /* ---- reading ---- */
 
 static void
-read_block(HtableRun *run, int block)
+read_block(HtableRun *run)
 {
-	int64		begin = run->blocks[block].offset;
-	int64		end = block + 1 < run->nblocks ? run->blocks[block + 1].offset : htable_temp_length(run->file);
+	int64		begin = run->blocks[run->block].offset;
+	int64		end = run->block + 1 < run->nblocks ? run->blocks[run->block + 1].offset : htable_temp_length(run->file);
 
-	run->block = -1;
+	if (run->is_in_buffer)
+		return;
 	resetStringInfo(&run->buffer);
 	enlargeStringInfo(&run->buffer, (int) (end - begin));
 	htable_temp_read(run->file, begin, run->buffer.data, end - begin);
 	run->buffer.len = (int) (end - begin);
-	run->block = block;
+	run->is_in_buffer = true;
 	run->read_offset = 0;
 }
 
@@ -170,40 +192,38 @@ find_block_for_key(const HtableRun *run, rc_bytes key)
 void
 htable_run_seek(HtableRun *run, rc_bytes key)
 {
-	int			block = Max(find_block_for_key(run, key), 0);
-	RunRecordHeader	head;
+	/* A key past the run's end is common, since runs often cover different key ranges. */
+	int			block = run->nblocks == 0 || htable_bytes_compare(key, run->last_key) > 0 ? run->nblocks :
+		Max(find_block_for_key(run, key), 0);
+	rc_bytes	next;
 
-	if (run->nblocks == 0)
-		return;
-	if (htable_bytes_compare(key, run->last_key) > 0)
-	{
-		/* The key is past the run's end, which is common, since runs often cover different key ranges. */
-		run->block = run->nblocks;
-		return;
-	}
 	if (run->block != block)
-		read_block(run, block);
-	else if (run->read_offset >= run->buffer.len ||
-			 htable_bytes_compare(record_key_at_offset(run, run->read_offset, &head), key) > 0)
+		go_to_block(run, block);
+	else if (htable_run_next_key(run, &next) && htable_bytes_compare(next, key) > 0)
 		run->read_offset = 0;
-	while (run->read_offset < run->buffer.len &&
-		   htable_bytes_compare(record_key_at_offset(run, run->read_offset, &head), key) < 0)
-		run->read_offset += sizeof(head) + head.key_len + head.data_len;
+	while (htable_run_next_key(run, &next) && htable_bytes_compare(next, key) < 0)
+		htable_run_advance(run);
 }
 
 bool
-htable_run_peek(HtableRun *run, HtableRunRecord *record)
+htable_run_next_key(const HtableRun *run, rc_bytes *key)
 {
 	RunRecordHeader	head;
 
 	if (run->block < 0 || run->block >= run->nblocks)
 		return false;
-	if (run->read_offset >= run->buffer.len)
-	{
-		if (run->block + 1 >= run->nblocks)
-			return false;
-		read_block(run, run->block + 1);
-	}
+	*key = run->is_in_buffer ? record_key_at_offset(run, run->read_offset, &head) : run->blocks[run->block].first_key;
+	return true;
+}
+
+bool
+htable_run_peek(HtableRun *run, rc_bytes key, HtableRunRecord *record)
+{
+	RunRecordHeader	head;
+
+	if (!htable_run_next_key(run, &record->key) || !rc_bytes_equal(record->key, key))
+		return false;
+	read_block(run);
 	record->key = record_key_at_offset(run, run->read_offset, &head);
 	record->data = (rc_bytes) {record->key.data + head.key_len, head.data_len};
 	return true;
@@ -214,8 +234,11 @@ htable_run_advance(HtableRun *run)
 {
 	RunRecordHeader	head;
 
+	read_block(run);
 	record_key_at_offset(run, run->read_offset, &head);
 	run->read_offset += sizeof(head) + head.key_len + head.data_len;
+	if (run->read_offset >= run->buffer.len)
+		go_to_block(run, run->block + 1);
 }
 
 bool

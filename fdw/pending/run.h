@@ -34,8 +34,11 @@ extern void htable_run_close(HtableRun *run);
 /* Positions the run at the first record whose key is not less than `key`. */
 extern void htable_run_seek(HtableRun *run, rc_bytes key);
 
-/* Returns the record at the run's position, valid until the next call; false at the end of the run. */
-extern bool htable_run_peek(HtableRun *run, HtableRunRecord *record);
+/* Returns the key at the run's position without reading the file; false at the end of the run. */
+extern bool htable_run_next_key(const HtableRun *run, rc_bytes *key);
+
+/* Returns the record at the run's position if it has this key.  Both results are valid until the run moves. */
+extern bool htable_run_peek(HtableRun *run, rc_bytes key, HtableRunRecord *record);
 extern void htable_run_advance(HtableRun *run);
 
 /*
