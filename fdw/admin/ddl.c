@@ -461,7 +461,7 @@ htable_alter_family(PG_FUNCTION_ARGS)
 	{
 		if (!rc_bytes_equal(wanted.family->attributes[i].name, htable_text_bytes("TTL")))
 			continue;
-		refuse_with_index(fcinfo, "Its entries would expire at another time than their rows.");
+		refuse_with_index(fcinfo, "Its entries and their rows would expire at different times.");
 		if (atoi((const char *) wanted.family->attributes[i].value.data) != RC_TTL_FOREVER)
 			refuse_with_own_index(fcinfo, wanted.family->name);
 	}

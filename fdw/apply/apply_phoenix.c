@@ -59,7 +59,7 @@ htable_prepare_change_for_phoenix(const HtableApply *apply, HtableRowChange *row
 	if (newest > now + 2 * RC_MAX_CLOCK_SKEW_MS)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at",
+				 errmsg("cannot change a row of HBase table \"%s\" that was written or deleted at a later time",
 						apply->table_name),
 				 errdetail("It has a cell or delete marker at " INT64_FORMAT
 						   " ms, and with Phoenix index \"%s\" a change gets the region server's time.",

@@ -100,7 +100,7 @@ describe_untested_conditions(const rc_netrow *net, const rc_condition *condition
 	if (net->ncompared > 1)
 		return psprintf("The change relies on %zu cells of a row.", net->ncompared);
 	if (condition->kind == RC_CONDITION_ABSENT)
-		return "The change relies on a row that is there and a column that is NULL.";
+		return "The change relies on a NULL column of an existing row.";
 	if (count_existence_tests_proven(net, condition->family) < net->nexists)
 		return "The change relies on a row in several column families.";
 	return NULL;

@@ -400,7 +400,7 @@ htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *value, HtableBad
 {
 	if (htable_codec_is_null(codec, in))
 		return htable_bad_value(bad, ERRCODE_NULL_VALUE_NOT_ALLOWED,
-								"the row key is the null of encoding \"%s\"",
+								"the row key is NULL in encoding \"%s\"",
 								htable_encoding_name(codec->encoding));
 	return codec->decode(codec, (const char *) in.data, in.len, value, bad);
 }

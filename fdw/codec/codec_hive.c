@@ -190,7 +190,7 @@ encode_array(HtableCodec *codec, Datum value, StringInfo out)
 			element->encode(element, values[i], out);
 		if (memchr(out->data + at, SEPARATOR, out->len - at) != NULL)
 			refuse_value(codec, ERRCODE_INVALID_PARAMETER_VALUE, out->data + at,
-						 "It holds the byte that parts the elements of an array.");
+						 "It contains the byte that separates the elements of an array.");
 	}
 	if (n == 1 && (nulls[0] || out->len == begin))
 		refuse_value(codec, ERRCODE_INVALID_PARAMETER_VALUE, nulls[0] ? "{NULL}" : "{\"\"}",

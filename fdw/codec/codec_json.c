@@ -116,7 +116,7 @@ decode_array(HtableCodec *codec, const char *data, Size len, Datum *value, Htabl
 		return false;
 	if (!JB_ROOT_IS_ARRAY(json) || JB_ROOT_IS_SCALAR(json))
 		return htable_bad_value(bad, ERRCODE_INVALID_TEXT_REPRESENTATION,
-								"the JSON value of an array is no array");
+								"the JSON value for an array column is not an array");
 	values = palloc(sizeof(Datum) * Max(JB_ROOT_COUNT(json), 1));
 	nulls = palloc(sizeof(bool) * Max(JB_ROOT_COUNT(json), 1));
 	iterator = JsonbIteratorInit(&json->root);

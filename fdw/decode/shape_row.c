@@ -77,7 +77,7 @@ take_element(HtableDecoder *decoder, const HtableColumn *column, rc_bytes *value
 				return false;
 			}
 			htable_bad_value(NULL, ERRCODE_INVALID_BINARY_REPRESENTATION,
-							 "the cell is none in which Phoenix keeps several columns: \"%s\"",
+							 "the cell does not have Phoenix's format for several columns: \"%s\"",
 							 htable_show_bytes((const char *) value->data, value->len));
 		}
 		decoder->opened = value->data;

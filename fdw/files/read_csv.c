@@ -600,7 +600,7 @@ report_wrong_field_count(HtableFileReadState *read, const CsvReader *reader, int
 	if (reader->is_last && n < reader->nfields && hint == NULL)
 		htable_raise_truncated_file("Its last record lacks fields.");
 	if (hint == NULL && read->number == 1 && (n < reader->nfields || reader->nfields == 1))
-		hint = "The option \"skip_lines\" passes over a title.";
+		hint = "The option \"skip_lines\" skips a title.";
 	else if (hint == NULL && n > reader->nfields && reader->options->quote[0] != '\0')
 		hint = "A field that contains the delimiter, such as a number with a decimal comma, must be quoted.";
 	htable_file_report_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, hint,

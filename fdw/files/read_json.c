@@ -333,12 +333,12 @@ json_next(HtableFileReadState *read, void *state)
 		if (reader->layout != LAYOUT_LINES)
 			htable_file_value_error(NULL, bad.sqlerrcode,
 							  read->number == 1 && read->record.data[0] != '{' ?
-							  "The option \"skip_lines\" passes over a title. "
-							  "The format \"jsonl\" reads on behind a bad line." : NULL,
+							  "The option \"skip_lines\" skips a title. The format \"jsonl\" continues after a bad "
+							  "line." : NULL,
 							  bad.message);
 		htable_file_report_bad_record(read, bad.sqlerrcode,
 									  read->number == 1 && read->record.data[0] != '{' ?
-									  "The option \"skip_lines\" passes over a title." :
+									  "The option \"skip_lines\" skips a title." :
 									  read->number == 1 && ends_early ?
 									  "The format \"json\" reads records of several lines." : NULL, bad.message);
 	}

@@ -349,7 +349,7 @@ table_ttl(const Declarer *declarer)
 		htable_raise(declarer->import->connection, table_name, &err);
 	if (families == NULL && err.status == RC_ACCESS_DENIED)
 		ereport(NOTICE,
-				(errmsg("it is not known whether rows of %s end by a TTL", declarer->what),
+				(errmsg("it is not known whether rows of %s expire by a TTL", declarer->what),
 				 errdetail_internal("%s", htable_host_text(err.message)),
 				 errhint("If its rows expire, set the option \"row_ttl\" of the foreign table.")));
 	return families == NULL || families->n == 0 || families->families[0].ttl == FOREVER
@@ -370,8 +370,9 @@ row_ttl(const Declarer *declarer)
 		return seconds;
 	ereport(NOTICE,
 			(errmsg("left out the TTL of %s", declarer->what),
-			 is_view ? errdetail("It is the view's own. Rows that have ended by it show until HBase removes them.")
-			 : errdetail("It is a condition, %s. Rows that have ended by it show until HBase removes them.", table->base->ttl)));
+			 is_view ? errdetail("It is the view's own. Expired rows stay visible until HBase removes them.")
+			 : errdetail("It is a condition, %s. Expired rows stay visible until HBase removes "
+						 "them.", table->base->ttl)));
 	return 0;
 }
 

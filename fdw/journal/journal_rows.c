@@ -559,7 +559,8 @@ rows_writable_given_key_updates(List *rows, bool is_exclusive)
 	/* The old row's absence proves nothing: a later DELETE leaves the same markers as the COMMIT would have. */
 	if (old_is_absent && new_is_missing && !is_exclusive)
 		ereport(WARNING,
-				(errmsg("a row is written under its new key, and it is not known who deleted it under its old key"),
+				(errmsg("a row was written under its new key, but another transaction may have deleted it under its "
+						"old key"),
 				 errhint("If a later transaction has deleted or moved the row, delete it again.")));
 	return without_superseded_key_updates(list_copy(rows), moved);
 }

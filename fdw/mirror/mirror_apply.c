@@ -453,7 +453,8 @@ store_job_error(void *arg)
 	if (mirror == NULL || !htable_mirror_tables_exist(mirror))
 		return;
 	if (mirror->error == NULL || strcmp(mirror->error, turn->error) != 0)
-		ereport(WARNING, (errmsg("mirror \"%s\" does not follow: %s", get_rel_name(mirror->local), turn->error)));
+		ereport(WARNING, (errmsg("replication into mirror \"%s\" has stopped: "
+								 "%s", get_rel_name(mirror->local), turn->error)));
 	mirror->error = turn->error;
 	htable_mirror_store_list_row(mirror);
 }

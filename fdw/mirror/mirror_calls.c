@@ -111,7 +111,7 @@ check_mirrors_share_server(const HtableMapping *mapping, List *others)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot mirror foreign table \"%s\"", mapping->relname),
-				 errdetail("All mirrors share one peer, which is of foreign server \"%s\".",
+				 errdetail("All mirrors share one peer, which belongs to foreign server \"%s\".",
 						   GetForeignServer(theirs)->servername)));
 	htable_session_release(htable_ddl_acquire(GetForeignServer(mapping->serverid)->servername));
 }

@@ -602,7 +602,7 @@ update_source_hash(const PeerCheck *check, HtableMirror *mirror)
 			continue;
 		marks += feed->feed.mark;
 		if (feed->feed.mark == 0)
-			mirror->warning = "HBase does not send its changes; that is mended when no mirror is being added";
+			mirror->warning = "HBase does not send its changes; the peer is repaired when no mirror is being added";
 	}
 	if (mirror->warning == NULL)
 		mirror->source = hash_combine64(marks, htable_table_last_enabled_at(check->connection, mirror->table_name));
@@ -614,12 +614,12 @@ why_peer_gets_no_changes(const PeerCheck *check)
 {
 	if (check->view.fits && !check->view.enabled)
 		return psprintf("peer \"%s\" is disabled, and HBase keeps all logs for it. "
-						"In HBase's shell say enable_peer '%s', or remove_peer.",
+						"In the HBase shell, run enable_peer '%s', or remove_peer.",
 						check->peer.id, check->peer.id);
 	if (check->view.overridden != NULL)
 		return psprintf("HBase's master has overridden \"%s\" of peer \"%s\", so region servers may "
 						"be unable to send their changes. Take it out of hbase.replication.peer.base.config, "
-						"restart the masters, and in HBase's shell say remove_peer '%s'.",
+						"restart the masters, and in the HBase shell run remove_peer '%s'.",
 						check->view.overridden, check->peer.id, check->peer.id);
 	return NULL;
 }

@@ -33,7 +33,7 @@ const char *
 htable_why_table_cannot_be_mirrored(const HtableMapping *mapping)
 {
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
-		return "Only in shape \"row\" does a row key name one row.";
+		return "A row key identifies one row only in shape \"row\".";
 	if (mapping->as_of_option >= 0)
 		return "Its option \"as_of\" reads an earlier point in time.";
 	if (mapping->options->can->why_no_mirror != NULL)
@@ -154,7 +154,7 @@ check_local_table_is_permanent(const HtableMirrorRel *mrel)
 					 errmsg("\"%s\" cannot be a mirror", get_rel_name(relid)),
 					 is_table ?
 					 errdetail("A temporary or unlogged table loses its rows, and HBase sends no change twice.")
-					 : errdetail("It is not a local table of users.")));
+					 : errdetail("It is not an ordinary local table.")));
 	}
 }
 

@@ -331,8 +331,8 @@ htable_start_apply_worker_if_needed(void)
 	LWLockRelease(schedule->lock);
 	if (starts)
 		htable_mirror_problem_set(HTABLE_TROUBLE_POOL, htable_worker_start_apply() ? NULL :
-								  "mirrors may hold each other up, "
-								  "since \"max_worker_processes\" leaves no room for an apply worker");
+								  "mirrors may delay each other, since \"max_worker_processes\" leaves no room for an "
+								  "apply worker");
 	else if (idle > 0)
 		htable_mirror_problem_set(HTABLE_TROUBLE_POOL, NULL);
 	return pause;

@@ -168,8 +168,8 @@ htable_mirror_sink_config(const HtableServerOptions *options)
 		config.tls_key = guc_value_or_server_option(tls_key, options->tls_key);
 		if (config.tls_cert == NULL || config.tls_key == NULL)
 			raise_missing_setting(config.tls_cert == NULL ? "htable_fdw.mirror_tls_cert" : "htable_fdw.mirror_tls_key",
-								  "The foreign server wants TLS, "
-								  "for which this machine shows region servers a certificate.");
+								  "The foreign server uses TLS, so this machine needs a certificate for the region "
+								  "servers.");
 	}
 	return config;
 }

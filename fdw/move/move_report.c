@@ -67,7 +67,8 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 			 errhint("Back up the rows with htable_snapshot().")));
 	if (htable_migrate_notices_enabled() && move->indexes == NIL)
 		ereport(NOTICE,
-				(errmsg("the option \"exclusive\" would make writes to table \"%s\" faster", move->relname),
+				(errmsg("the option \"exclusive\" would give table \"%s\" atomic and faster COMMITs, and allow "
+						"indexes", move->relname),
 				 errhint("If only this PostgreSQL server writes the HBase table, run: "
 						 "ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
 	for (int i = 0; i < mapping->nkeys; i++)

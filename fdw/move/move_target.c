@@ -109,7 +109,7 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 	if (mark == NULL)
 		return false;
 	if (!is_left_by_failed_move(mark, hbase_name))
-		reason = has_prefix(mark, MOVE_STATE_COMPLETE) ? "A move that reached its COMMIT has made it." :
+		reason = has_prefix(mark, MOVE_STATE_COMPLETE) ? "An earlier move that reached its COMMIT has created it." :
 			"It was not left by a failed move of this database.";
 	else if ((users = htable_foreign_tables_naming(htable_session_server(connection), hbase_name)) != NIL)
 		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.",

@@ -487,7 +487,8 @@ static const HtableOption rows[] = {
 		"When INSERT checks for existing keys in a transaction block with write_mode transaction: in each statement, or once at COMMIT.",
 	.choices = unique_check_choices},
 	{ForeignTableRelationId, "exclusive", HTABLE_OPTION_BOOLEAN, "off", IN_TABLE(exclusive),
-	"Declares that only this PostgreSQL server writes the HBase table. With write_mode transaction, COMMIT then needs no conditions."},
+	"Declares that only this PostgreSQL server writes the HBase table. With write_mode transaction, COMMIT is then "
+	"atomic and faster, and the table can have indexes."},
 	{ForeignTableRelationId, "durability", HTABLE_OPTION_CHOICE, "table", IN_TABLE(durability),
 		"How a region server writes its WAL before it acknowledges a write; table uses the HBase table's setting.",
 	.choices = durability_choices},

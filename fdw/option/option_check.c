@@ -490,7 +490,7 @@ htable_check_phoenix_type(const char *value, const char **must)
 {
 	*must = "a type of Apache Phoenix without its length, as \"UNSIGNED_INT\"";
 	if (rc_phoenix_by_name(value) == NULL)
-		return psprintf("\"%s\" is none that is known here.", value);
+		return psprintf("\"%s\" is not a supported type.", value);
 	return NULL;
 }
 

@@ -65,7 +65,7 @@ htable_check_character(const char *value, const char **must)
 {
 	*must = "a single ASCII character";
 	if (strlen(value) != 1 || IS_HIGHBIT_SET(value[0]))
-		return strcmp(value, "\\t") == 0 ? "A tab is written as E'\\t'." : "The value is not one.";
+		return strcmp(value, "\\t") == 0 ? "A tab is written as E'\\t'." : "The value is not a single ASCII character.";
 	return value[0] == '\n' || value[0] == '\r' ? "The value is a line end." : NULL;
 }
 

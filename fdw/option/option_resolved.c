@@ -34,9 +34,9 @@ check_kerberos_login(const ForeignServer *server, List *mapping, const HtableSer
 	if (htable_option_given(mapping, "principal") && !superuser_arg(server->owner))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("foreign server \"%s\" may not be logged in to by a user mapping's principal",
+				 errmsg("foreign server \"%s\" does not allow a user mapping's principal to log in",
 						server->servername),
-				 errdetail("Its owner is no superuser, and could lead the login elsewhere."),
+				 errdetail("Its owner is not a superuser, and could redirect the login to another host."),
 				 errhint("Use ALTER SERVER %s OWNER TO a superuser.", quote_identifier(server->servername))));
 	if (options->keytab == NULL || options->principal == NULL)
 		ereport(ERROR,
@@ -101,7 +101,7 @@ check_credentials_file(const ForeignServer *server, const HtableServerOptions *o
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("foreign server \"%s\" may not be used with a user mapping's credentials file",
 						server->servername),
-				 errdetail("Its owner is no superuser, and could send the signed requests elsewhere."),
+				 errdetail("Its owner is not a superuser, and could send the signed requests elsewhere."),
 				 errhint("Use ALTER SERVER %s OWNER TO a superuser.", quote_identifier(server->servername))));
 }
 

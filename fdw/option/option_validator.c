@@ -219,7 +219,7 @@ htable_option_check_together(Oid context, List *given)
 	else if (htable_option_given(given, "salt_buckets") && table.key_prefix != NULL)
 	{
 		reason = "\"salt_buckets\" and \"key_prefix\" exclude each other";
-		hint = "Declare the bytes at which keys begin behind their salt as a key column of their own.";
+		hint = "Declare the prefix that follows the salt as a key column.";
 	}
 	else if (htable_option_given(given, "row_marker") && table.shape == HTABLE_SHAPE_CELLS)
 		reason = "\"row_marker\" has no meaning with \"shape\" \"cells\"";

@@ -31,7 +31,7 @@ raise_move_source_in_use(const char *name, bool is_snapshot, const char *action)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_IN_USE),
-			 errmsg("cannot %s HBase %s \"%s\" because a move back from it waits for COMMIT",
+			 errmsg("cannot %s HBase %s \"%s\" because a call of htable_move_back() that read it is not committed",
 					action, is_snapshot ? "snapshot" : "table", htable_host_text(name)),
 			 errdetail("If that transaction failed, the rows would be lost."),
 			 errhint("Commit the move back first.")));

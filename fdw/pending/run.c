@@ -170,7 +170,8 @@ static void
 read_block(HtableRun *run)
 {
 	int64		begin = run->blocks[run->block].offset;
-	int64		end = run->block + 1 < run->nblocks ? run->blocks[run->block + 1].offset : htable_temp_length(run->file);
+	int64		end = run->block + 1 < run->nblocks ? run->blocks[run->block + 1].offset :
+		htable_temp_length(run->file);
 
 	if (run->is_in_buffer)
 		return;

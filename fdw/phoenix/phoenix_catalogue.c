@@ -678,7 +678,7 @@ inherit(HtableCatalogue *catalogue, HtablePhoenixTable *view, int depth)
 	if (view->parent != NULL && depth < MAX_PARENTS)
 		parent = find_parent(catalogue, view);
 	if (parent == NULL)
-		view->broken = "the table that it is made of is missing";
+		view->broken = "its base table is missing";
 	else if (!resolve(catalogue, parent, depth + 1))
 		view->broken = parent->kind == HTABLE_PHOENIX_VIEW ? parent->broken :
 			psprintf("table \"%s\": %s", view->parent, parent->broken);

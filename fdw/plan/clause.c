@@ -69,7 +69,7 @@ classify_prefix(HtableClauseContext *cx, Node *left, Node *right, Oid collation,
 		(refusal = htable_filterplan_refusal(operand.column)) != NULL)
 		return htable_clause_local(refusal);
 	if ((operand.type != TEXTOID && !is_plain_bytea_key(operand)) || operand.trimmed || operand.column->kind == HTABLE_COLUMN_TIMESTAMP)
-		return htable_clause_local("the operator is no range of keys");
+		return htable_clause_local("the operator gives no key range");
 	if ((refusal = htable_operand_collation_refusal(operand.type, collation, HTABLE_LT, true)) != NULL)
 		return htable_clause_local(refusal);
 
@@ -98,7 +98,7 @@ classify_regex(HtableClauseContext *cx, Node *left, Node *right, Oid collation)
 	if (IsA(pattern, Const) && !pattern->constisnull)
 		prefix = regexp_fixed_prefix(DatumGetTextPP(pattern->constvalue), false, collation, &is_whole);
 	if (prefix == NULL)
-		return htable_clause_local("the regular expression is no constant that begins with ^ and a literal");
+		return htable_clause_local("the regular expression is not a constant that begins with ^ and a literal");
 	right = (Node *) makeConst(TEXTOID, -1, collation, -1, CStringGetTextDatum(prefix), false, false);
 	if (is_whole && htable_comparison_make(cx, left, right, TextEqualOperator, collation, &c) == NULL)
 		clause = classify_compare(cx, &c);

@@ -20,7 +20,8 @@ refuse_use(const HtableMapping *mapping)
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("column \"%s\" of foreign table \"%s\" can be in one condition only, \"%s = expression\"",
 					mapping->as_of->name, mapping->relname, mapping->as_of->name),
-			 errdetail("It says as of which moment the table is read. The expression must be stable and free of columns, and the condition must hold for the whole scan.")));
+			 errdetail("It gives the point in time at which the table is read. The expression must be stable and free "
+					   "of columns, and the condition must hold for the whole scan.")));
 }
 
 static bool

@@ -27,7 +27,7 @@ htable_clause_cell_compare(HtableClauseContext *cx, const HtableComparison *c)
 	if (refusal != NULL)
 		return htable_clause_local(refusal);
 	if (!c->ordered && !c->differs)
-		return htable_clause_local("the operator is no comparison of bytes");
+		return htable_clause_local("the operator does not compare bytes");
 	if (c->refusal != NULL)
 		return htable_clause_local(c->refusal);
 	if (c->is_array && c->all != c->differs)
@@ -75,7 +75,7 @@ htable_clause_cell_null(const HtableColumn *column, bool is_null)
 	HtableClauseState state = htable_filterplan_null_state(column, is_null);
 
 	if (state == HTABLE_CLAUSE_LOCAL)
-		return htable_clause_local("a cell may be there and be read as NULL");
+		return htable_clause_local("a stored cell may be read as NULL");
 	return htable_clause_pushed(state, HTABLE_TARGET_CELLS,
 								htable_clause_cond(is_null ? HTABLE_COND_CELL_NULL
 												   : HTABLE_COND_CELL_NOT_NULL,

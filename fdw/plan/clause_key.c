@@ -42,7 +42,7 @@ static const char *
 compare_refusal(const HtableComparison *c)
 {
 	if (!c->ordered)
-		return "the operator is no range of keys";
+		return "the operator gives no key range";
 	if (c->compare != HTABLE_EQ && c->column->codec->key_order == HTABLE_KEY_ORDERED_BLOB)
 		return "the key's encoding does not keep the order of blobs";
 	return c->refusal;

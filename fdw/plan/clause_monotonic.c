@@ -183,7 +183,7 @@ match_predicate(HtableClauseContext *cx, Node *left, Oid opno, Node *right, List
 	/* Other range types may sort their elements in another way. */
 	if (is_range ? right_type >= FirstGenbkiObjectId || type_is_array(right_type) :
 		opno >= FirstGenbkiObjectId || !htable_operand_compare(opno, exprType(left), &by_bytes, &compare))
-		chain.obstacle = "the operator is no range of keys";
+		chain.obstacle = "the operator gives no key range";
 	else
 		chain.obstacle = htable_operand_right_refusal(cx, right);
 	*cond = list_make4(makeInteger(HTABLE_COND_MONOTONIC), makeInteger(compare), chain.steps,

@@ -83,7 +83,7 @@ htable_clause_column_refusal(HtableClauseContext *cx, const HtableColumn *column
 		case HTABLE_COLUMN_AS_OF:
 			return htable_clause_not_ours;
 		case HTABLE_COLUMN_TTL:
-			return "HBase does not tell how long cells live";
+			return "HBase does not return the TTL of cells";
 		case HTABLE_COLUMN_CELL:
 			if (cx->mapping->options->shape != HTABLE_SHAPE_ROW)
 				return "a filter tests only the newest cells of a row";

@@ -24,8 +24,8 @@ htable_clause_time_refusal(HtableClauseContext *cx, HtableCompare compare)
 		return "a raw read takes no time range";
 	if (compare != HTABLE_LT && compare != HTABLE_LE)
 		return NULL;
-	return cx->mapping->options->shape == HTABLE_SHAPE_ROW ? "the newest timestamp of a row is known only here" :
-		"up to a time HBase shows versions it no longer counts";
+	return cx->mapping->options->shape == HTABLE_SHAPE_ROW ? "filters cannot test the newest timestamp of a row" :
+		"with an upper bound HBase would return outdated versions";
 }
 
 HtableClause
@@ -35,7 +35,7 @@ htable_clause_time_compare(HtableClauseContext *cx, const HtableComparison *c)
 	const char *refusal = htable_clause_time_refusal(cx, c->compare);
 
 	if (!c->ordered)
-		return htable_clause_local("the operator is no range of keys");
+		return htable_clause_local("the operator gives no key range");
 	if (c->is_array && !cx->mapping->options->raw)
 		return htable_clause_local("a scan takes one time range");
 	if (c->refusal != NULL || refusal != NULL)

@@ -539,7 +539,7 @@ clause_of_many(HtableClause *clause)
 		return;
 	}
 	clause->state = HTABLE_CLAUSE_LOCAL;
-	clause->reason = "rows are read for many at a time";
+	clause->reason = "the keys of many outer rows are read together";
 }
 
 static HtableClause
@@ -576,7 +576,7 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 			clause_of_many(&clause);
 		if (list_member_ptr(((HtableRelInfo *) cx->rel->fdw_private)->unsent, rinfo))
 		{
-			clause.reason = "compared here, since a filter would cost more than it saves";
+			clause.reason = "compared in PostgreSQL, since a filter would cost more than it saves";
 			division->unsent = lappend(division->unsent, clause.cond);
 			if (clause.state == HTABLE_CLAUSE_EXACT)
 				division->unsent_places = lappend_int(division->unsent_places, list_length(division->pushed));

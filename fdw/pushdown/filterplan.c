@@ -73,11 +73,11 @@ htable_filterplan_refusal(const HtableColumn *column)
 	if (column->codec->key_order == HTABLE_KEY_OPAQUE)
 		return "the cell's encoding has no usable order for this type";
 	if (column->codec->encoding == HTABLE_ENCODING_ORDERED)
-		return "cells of encoding \"ordered\" are compared here";
+		return "filters cannot compare cells of encoding \"ordered\"";
 	if (column->element > 0)
 		return "its cell holds all columns of the family";
 	if (column->codec->descending)
-		return "cells in descending order are compared here";
+		return "filters cannot compare cells in descending order";
 	return NULL;
 }
 

@@ -81,15 +81,15 @@ explain_columns(const HtableScan *scan, ExplainState *es)
 				", without unused values" : ", without values";
 			break;
 		case HTABLE_MARKER_CLAUSE:
-			rows = "clause rejects rows without the column";
+			rows = "a predicate requires the column";
 			listed = true;
 			break;
 		case HTABLE_MARKER_USED_FAMILIES:
-			rows = "clause rejects rows without the column";
+			rows = "a predicate requires the column";
 			families = scan->desc.used.n > 0 ? scan->desc.used : families;
 			break;
 		case HTABLE_MARKER_AGGREGATE:
-			rows = "aggregates pass over rows without the column";
+			rows = "the aggregates ignore rows without the column";
 			listed = true;
 			break;
 		case HTABLE_MARKER_COLUMN:

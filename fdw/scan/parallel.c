@@ -362,7 +362,7 @@ htableInitializeWorkerForeignScan(ForeignScanState *node, shm_toc *toc, void *co
 	if (shared->refused)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("parallel workers cannot read foreign table \"%s\" while changes of it wait for COMMIT",
+				 errmsg("parallel workers cannot read foreign table \"%s\" while it has uncommitted changes",
 						scan->desc.mapping->relname),
 				 errhint("Leave max_parallel_workers at 0 until the transaction ends.")));
 	identify(&scan->desc, shared->identity);

@@ -95,7 +95,7 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 	entries = htable_mapping_try(resolved.relid);
 	if (entries == NULL || !htable_shows_current_rows_by_key(entries))
 	{
-		resolved.obstacle = "It is no valid declaration of current rows with their key.";
+		resolved.obstacle = "It is not a valid foreign table of shape \"row\" with a row key and without as_of.";
 		return resolved;
 	}
 	foreach(lc, definition != NULL ? definition->indexes : NIL)

@@ -461,7 +461,7 @@ find_row_keys(IndexStage *stage, const HtableRequest *request, bool slice_is_fir
 	if (!htable_enable_index)
 		return stop_using_index(desc->index, "\"htable_fdw.enable_index\" is off.", false);
 	if (request->as_of.time_to != PG_INT64_MAX)
-		return stop_using_index(desc->index, "The table is read as of a moment.", false);
+		return stop_using_index(desc->index, "The table is read as of a point in time.", false);
 	if (slice_is_first && desc->index != NULL && !desc->index->is_lost)
 		return slice_comes_first;
 	/* An index that only gives the order lists all rows. */

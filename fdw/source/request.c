@@ -161,15 +161,15 @@ check_read_is_allowed(HtableScanDesc *desc, const HtableRequest *request)
 	if (past && mapping->options->raw)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("foreign table \"%s\" cannot be read as of a moment", mapping->relname),
-				 errdetail("Its option \"raw\" asks for delete markers, over which HBase takes no time range.")));
+				 errmsg("foreign table \"%s\" cannot be read as of a point in time", mapping->relname),
+				 errdetail("Its option \"raw\" asks for delete markers, to which HBase applies no time range.")));
 	if (past && (target != NULL || htable_plan_item(desc, HTABLE_PRIVATE_DIRECT) != NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg(target != NULL && target->operation == CMD_SELECT ?
 						"rows read with as_of from foreign table \"%s\" cannot be locked"
 						: "rows read with as_of from foreign table \"%s\" cannot be changed", mapping->relname),
-				 errdetail("The statement reads the table as of a moment.")));
+				 errdetail("The statement reads the table as of a point in time.")));
 	/* Skip the comparison with Phoenix's catalog, which was done before the key ranges were built. */
 	htable_check_table_is_readable(desc->connection, mapping, &request->as_of, HTABLE_SKIP_PHOENIX_CHECK);
 }

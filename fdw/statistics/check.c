@@ -514,9 +514,9 @@ htable_tell_of_preloading(void)
 		is_loaded_by(session_preload_libraries_string) || is_loaded_by(local_preload_libraries_string))
 		return;
 	ereport(NOTICE,
-			(errmsg("sessions that begin with INSERT ... ON CONFLICT (key) fail"),
-			 errdetail("Nothing has loaded htable_fdw by then. Background workers, such as those of pg_cron, "
-					   "need it in shared_preload_libraries."),
+			(errmsg("htable_fdw is not preloaded, so INSERT ... ON CONFLICT (key) fails as the first statement of a "
+					"session"),
+			 errdetail("Background workers, such as those of pg_cron, need the library in shared_preload_libraries."),
 			 errhint("ALTER DATABASE %s SET session_preload_libraries = %s'htable_fdw';",
 					 quote_identifier(get_database_name(MyDatabaseId)), other_preloaded_libraries())));
 }

@@ -81,7 +81,8 @@ init_postgres_part(HtableKeyPart *part, const HtableMapping *mapping, const Htab
 	const HtableCodec *codec = part->column->codec;
 
 	if (options->length > 0 || options->terminator != NULL)
-		refuse_option(part, mapping, options->length > 0 ? "length" : "terminator", "Values in encoding \"postgres\" end themselves.");
+		refuse_option(part, mapping, options->length > 0 ? "length" : "terminator", "Values in encoding \"postgres\" "
+			"need neither a length nor a terminator.");
 	part->length = codec->width;
 	part->keeps_order = !codec->equality_only;
 	if (codec->width > 0)
@@ -339,7 +340,7 @@ bool
 htable_keypart_left_over(rc_bytes rest, HtableBadValue *bad)
 {
 	return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
-							"the row key goes on behind its last part: \"%s\"",
+							"the row key has extra bytes after its last part: \"%s\"",
 							htable_show_bytes((const char *) rest.data, rest.len));
 }
 

@@ -32,7 +32,7 @@ refuse_part(const HtableKeyPart *part, const HtableMapping *mapping, const char 
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("key column \"%s\" of foreign table \"%s\" is no part of a row key of Phoenix",
+			 errmsg("key column \"%s\" of foreign table \"%s\" is not valid in a row key of Phoenix",
 					part->column->name, mapping->relname),
 			 errdetail_internal("%s", reason)));
 }
@@ -50,7 +50,7 @@ htable_phoenix_init_part(HtableKeyPart *part, const HtableMapping *mapping,
 	const HtableCodec *codec = part->column->codec;
 
 	if (options->terminator != NULL)
-		refuse_part(part, mapping, "Phoenix knows no \"terminator\" but its own.");
+		refuse_part(part, mapping, "Phoenix uses its own separators, so the option \"terminator\" is not allowed.");
 	if (options->length > 0 && codec->width != options->length)
 		refuse_part(part, mapping, "Its type has no \"length\".");
 	if (is_array(part) && !part->last)
@@ -128,5 +128,5 @@ htable_keypart_refuse_early_end(const HtableKeyPart *part)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("value of key column \"%s\" holds the bytes that end it", part->column->name)));
+			 errmsg("value of key column \"%s\" contains its terminator", part->column->name)));
 }

@@ -284,7 +284,7 @@ htable_map_next(HtableMapReader *reader, StringInfo qualifier, StringInfo value)
 		if (!htable_map_has(column, name))
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("member \"%s\" of column \"%s\" is in another part of the family",
+					 errmsg("member \"%s\" of column \"%s\" does not begin with the map's prefix",
 							pnstrdup(item.val.string.val, item.val.string.len), column->name),
 					 errdetail("Names of its members begin with \"%s\".",
 							   htable_show_bytes((const char *) column->qualifier.data,

@@ -154,7 +154,7 @@ htable_salt_take(const HtableMapping *mapping, rc_bytes *key, HtableBadValue *ba
 
 	if (unlikely(rest.len == 0))
 		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
-								"the row key has nothing behind its salt");
+								"the row key has only a salt byte");
 	if (unlikely(key->data[0] != salt))
 		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
 								"the row key begins with the salt \"\\x%02X\" in place of \"\\x%02X\"",

@@ -192,7 +192,7 @@ check_partition(HtableModify *modify, TupleTableSlot *slot)
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot move a row out of foreign partition \"%s\"", modify->mapping->relname),
-			 errdetail("In HBase it is changed where it is."),
+			 errdetail("An UPDATE changes the row in its HBase table."),
 			 errhint("Insert the new row, and delete the old one.")));
 }
 

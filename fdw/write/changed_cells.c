@@ -53,12 +53,12 @@ htable_update_check_visible(const HtableModify *modify, const rc_netrow *change,
 	if (last >= PG_INT64_MAX - 1)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("a cell has the last timestamp there is, and cannot be overwritten")));
+				 errmsg("a cell has the greatest possible timestamp, and cannot be overwritten")));
 	hint = htable_hint_for_backdated_write(modify->apply, modify->mapping->options->delete_timestamp,
 										   change->cells->family, stored, last);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("row of foreign table \"%s\" was written at a later time than it is updated at",
+			 errmsg("cannot backdate a row of foreign table \"%s\" that was written at a later time",
 					modify->mapping->relname),
 			 errdetail("Key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
 					   htable_key_show(modify->mapping, stored->key), last),

@@ -89,7 +89,7 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("ON CONFLICT DO UPDATE is not supported for foreign table \"%s\"", modify->mapping->relname),
-				 errdetail("It writes while the statement runs, which allows only a blind upsert. %s",
+				 errdetail("In write mode \"through\", the new row must not depend on the stored one. %s",
 						   htable_blind_upsert_obstacle(modify, state, returning)),
 				 errhint("Set the option \"write_mode\" to \"transaction\".")));
 	conflict->state = state;

@@ -262,7 +262,7 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 	ExplainPropertyText("HBase Mutation",
 						direct->tries_blindly &&
 						(direct->sign != 0 || !htable_write_may_change_encoding(direct->column)) ?
-						psprintf("%s if %s has a value", direct->way->mutation, column.data) : "Put after a look", es);
+						psprintf("%s if %s has a value", direct->way->mutation, column.data) : "read, then Put", es);
 	if (!es->analyze || !es->verbose || direct->modify->apply == NULL)
 		return;
 	htable_sender_get_stats(direct->modify->apply->sender, &stats);

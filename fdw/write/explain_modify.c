@@ -20,11 +20,11 @@ static char *
 exactness(const HtableModify *modify)
 {
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS)
-		return pstrdup("exact, by the cell itself");
+		return pstrdup("concurrent inserts are detected by the cell itself");
 	if (modify->sentinel.exists)
-		return psprintf("exact, by %s %s", modify->sentinel.reason,
+		return psprintf("concurrent inserts are detected by %s %s", modify->sentinel.reason,
 						sentinel_name(&modify->sentinel));
-	return psprintf("not exact: %s", modify->sentinel.reason);
+	return psprintf("concurrent inserts are not detected: %s", modify->sentinel.reason);
 }
 
 static const char *
@@ -37,7 +37,7 @@ insert_mutation(const HtableModify *modify)
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS)
 		return "Put if the cell is absent";
 	if (!modify->sentinel.exists)
-		return "Put after a look";
+		return "read, then Put";
 	return psprintf("Put if %s is absent", sentinel_name(&modify->sentinel));
 }
 
@@ -80,7 +80,7 @@ compared_columns(const HtableTargetRel *target)
 	}
 	if (target->values)
 		appendStringInfo(&out, "%sthe value", out.len > 0 ? ", " : "");
-	return out.len > 0 ? out.data : pstrdup("none, the row must be there");
+	return out.len > 0 ? out.data : pstrdup("none, but the row must exist");
 }
 
 static const char *

@@ -314,7 +314,7 @@ warn_of_open_scan(const HtableModify *modify, const HtableRow *row)
 				(errcode(ERRCODE_WARNING),
 				 errmsg("a query of foreign table \"%s\" that is still open may read rows that are inserted meanwhile",
 						relname),
-				 errdetail("It has yet to come to key %s.", htable_key_show(modify->mapping, key)),
+				 errdetail("The query has not reached key %s yet.", htable_key_show(modify->mapping, key)),
 				 errhint("Read all rows of that query into an array or a temporary table before you insert.")));
 }
 

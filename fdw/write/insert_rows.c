@@ -38,7 +38,7 @@ raise_key_exists(void *ctx, uint64 number, rc_bytes key)
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not insert into foreign table \"%s\" due to concurrent inserts",
 						modify->mapping->relname),
-				 errdetail("Key %s exists meanwhile.", htable_key_show(modify->mapping, key)),
+				 errdetail("Key %s was inserted by another session.", htable_key_show(modify->mapping, key)),
 				 errhint("The statement may succeed if it is run again.")));
 	htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
 }

@@ -142,7 +142,7 @@ htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
 	htable_rely_on_row(modify, row, false, &net);
 	gap = net.ncompared > 0 ? htable_choose_one_cell_condition(&net, NULL).gap : NULL;
 	if (gap == NULL && !can_postpone)
-		gap = "The statement writes row by row, and may come to rely on a NULL or on several cells.";
+		gap = "The statement writes row by row, and a later row may depend on a NULL or on several cells.";
 	if (gap != NULL && htable_server_tests_only_one_cell(modify, row->key))
 		htable_refuse_weak_write_check(modify->apply->connection, modify->mapping->table_name, gap);
 	if (can_postpone && modify->postponed == NULL)

@@ -20,18 +20,18 @@ why_table_is_not_writable(const HtableMapping *mapping, const char **hint)
 	if (mapping->nkeys == 0)
 	{
 		*hint = "Name the key's columns in the table's option \"key\".";
-		return "No column of it is the row key.";
+		return "It has no column for the row key.";
 	}
 	if (mapping->options->raw)
 		return "Its option \"raw\" shows delete markers and what they hide.";
 	if (mapping->as_of_option >= 0)
 		return "Its option \"as_of\" reads an earlier point in time.";
 	if (mapping->options->shape != HTABLE_SHAPE_CELLS && mapping->nfamilies == 0 && !mapping->has_marker)
-		return "No column of it is a cell.";
+		return "It has no column that is stored in a cell.";
 	if (mapping->has_marker && !htable_mapping_reads_family(mapping, mapping->marker_family))
 	{
 		*hint = "Declare a column of that family, or use another \"row_marker\".";
-		return "Its row marker is in a column family that none of its columns is in.";
+		return "None of its columns uses the column family of its row marker.";
 	}
 	return NULL;
 }
@@ -168,7 +168,7 @@ htable_insert_check_timestamp(const HtableModify *modify, const HtableRow *row)
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("no later timestamp is left for a row of foreign table \"%s\"", modify->mapping->relname),
-			 errdetail("Key %s has a cell or delete marker with the last timestamp there is.",
+			 errdetail("Key %s has a cell or delete marker with the greatest possible timestamp.",
 					   htable_key_show(modify->mapping, row->key))));
 }
 

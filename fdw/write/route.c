@@ -218,7 +218,7 @@ htable_refuse_row_written_twice(HtableModify *modify, rc_bytes key)
 		ereport(ERROR,
 				(errcode(ERRCODE_CARDINALITY_VIOLATION),
 				 errmsg("%s command cannot affect row a second time", merges ? "MERGE" : "ON CONFLICT DO UPDATE"),
-				 errdetail("Key %s comes twice.", htable_key_show(modify->mapping, key)),
+				 errdetail("Key %s appears twice.", htable_key_show(modify->mapping, key)),
 				 merges ? errhint("Ensure that not more than one source row matches any one target row.") :
 				 errhint("Ensure that no rows proposed for insertion within the same command have duplicate "
 						 "constrained values.")));

@@ -92,7 +92,7 @@ refuse_change(const HtableMapping *mapping, const HtableSingleCell *cell, rc_byt
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_BINARY_REPRESENTATION),
 			 errmsg("row of foreign table \"%s\" cannot be updated", mapping->relname),
-			 errdetail("Key %s: cell \"%s:%s\" is none in which Phoenix keeps several columns.",
+			 errdetail("Key %s: cell \"%s:%s\" does not have Phoenix's format for several columns.",
 					   htable_key_show(mapping, key),
 					   htable_show_bytes((const char *) cell->family.data, cell->family.len),
 					   htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len))));

@@ -34,7 +34,8 @@ refuse_alone(const HtableMapping *mapping, const HtableColumn *column)
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("column \"%s\" of foreign table \"%s\" cannot be updated alone",
 					column->name, mapping->relname),
-			 errdetail("It is about the cells that the statement writes, and it writes none.")));
+			 errdetail("It applies to the cells that the statement writes, so the statement must set another column, "
+					   "too.")));
 }
 
 /* Columns that say something of the cells that are written, with none that is. */

@@ -34,7 +34,7 @@ htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, in
 										   row->ncells > 0 ? row->cells->family : htable_text_bytes(""), NULL, marker);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("row of foreign table \"%s\" was deleted at a later time than it is inserted at",
+			 errmsg("cannot backdate a row of foreign table \"%s\" that was deleted at a later time",
 					modify->mapping->relname),
 			 errdetail("Key %s has a delete marker at " INT64_FORMAT " ms, which hides cells of that time and before.",
 					   htable_key_show(modify->mapping, row->key), marker),

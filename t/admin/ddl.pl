@@ -97,7 +97,7 @@ sub check_change
 my $create = q{htable_create_table('liar', 't', '"f"')};
 
 check_change(what => 'a table is being made', sql => $create, before => MISSING, asked => 2,
-	warning => qr/HBase table "t" is not as it was.*asked to create it/s);
+	warning => qr/HBase table "t" was left in an intermediate state.*asked to create it/s);
 check_change(what => 'the master does not answer', sql => $create, before => MISSING, asked => 1, silent => 'master',
 	warning => qr/asked to create it/);
 check_change(what => 'the master does not tell its version', sql => $create, before => MISSING, after => MISSING, asked => 1,

@@ -1,6 +1,6 @@
 # recovery.pl - the recipes of docs/operate/recovery.md work on real copies of a server.
 #
-# The page's code blocks run as printed.  Those of "After a crash" belong to the tests of the commit journal.
+# The page's code blocks run as printed.
 use strict;
 use warnings;
 
@@ -18,7 +18,6 @@ my (%recipes, %unused);
 {
 	open my $file, '<', "$FindBin::RealBin/../../docs/operate/recovery.md" or die "recovery.md: $!\n";
 	my (undef, %sections) = split /^## (.*)\n/m, do { local $/; readline $file };
-	delete @sections{ 'After a crash', 'Repeating a large UPDATE after a crash' };
 	while (my ($title, $text) = each %sections)
 	{
 		while ($text =~ /^ *```(\w*)\n(.*?)^ *```\n/msg)

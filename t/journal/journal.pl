@@ -209,7 +209,7 @@ is(rows('finish') . items(), 'a changed since, b not written',
 begin_with('a');
 cut(q{UPDATE item SET k = 'b'}, \&kill_backend);
 $t->htool("delete\t$hbase{item}\ta\t-\t-\t-");
-like(rows('finish') . items() . $pg->logged, qr/^\(b,1,old\).*not known who deleted it/s,
+like(rows('finish') . items() . $pg->logged, qr/^\(b,1,old\).*may have deleted it/s,
 	'... but after another program has deleted it, with a warning');
 
 # ---- writers that resume ----

@@ -174,7 +174,7 @@ $pg->run('ALTER FOREIGN TABLE f DROP more', "UPDATE f SET n = 6 WHERE k = 'k9'")
 like($pg->awaited('l', 'last_error', qr/./), qr/^42703.*more/,
 	'a column that the foreign table has lost stops the mirror');
 is($pg->mirror('l', 'state'), 'failed', '... which says so');
-like($pg->logged, qr/WARNING: +mirror "l" does not follow: 42703/, '... also in the log');
+like($pg->logged, qr/WARNING: +replication into mirror "l" has stopped: 42703/, '... also in the log');
 $pg->run('ALTER TABLE l DROP more');
 ok($pg->follows('f', 'l'), '... until it is dropped there, too');
 

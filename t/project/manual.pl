@@ -39,7 +39,7 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
 my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
-	recovery => ['counter'], tables => [qw(sale visitor reading point trace)], transactions => [qw(person stock)]);
+	queries => ['sale'], tables => [qw(visitor reading point trace)], transactions => [qw(counter person stock)]);
 my %CREATES = (README => ['book'], clients => ['novel'], indexes => ['member'],
 	loading => ['reading'], migrations => [qw(orders iot:reading event_2023)],
 	transactions => ['account'], functions => [qw(customer invoice crm:contact)]);

@@ -249,7 +249,7 @@ my ($bytes) = plan_values(explain_text($db, "SELECT count(*) FROM $long", 'ANALY
 cmp_ok($bytes, '<', @keys * 200, '... without their values');
 is($db->selectrow_array("SELECT count(*) FROM $long WHERE length(doc) = 3000"), 72, '... which are there where they are wanted');
 
-for my $rule ('whole families', 'clause rejects rows without the column', 'row_marker', 'NOT NULL column',
+for my $rule ('whole families', 'a predicate requires the column', 'row_marker', 'NOT NULL column',
 	'first cell of each row', 'first cell of each row, without its value', 'first cell of each row and the wanted columns, by filter')
 {
 	cmp_ok($rules{$rule} // 0, '>', 0, "rule was used: $rule");

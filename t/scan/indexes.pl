@@ -167,7 +167,7 @@ rolled_back('SET htable_fdw.enable_index = off', sub {
 	is(outcome($db, 'EXECUTE join_far'), outcome($db, 'EXECUTE join_near'), 'whose joins keep their rows');
 });
 rolled_back(q{SET htable_fdw.as_of = '2100-01-01 00:00:00+00'}, sub {
-	like(search_of($_), qr/^scan|as of a moment/, "time travel uses no index: $_") for $one, 'EXECUTE one_far';
+	like(search_of($_), qr/^scan|as of a point in time/, "time travel uses no index: $_") for $one, 'EXECUTE one_far';
 });
 
 my %unfit = (

@@ -125,7 +125,7 @@ $db{far}->do($_) for q{CREATE FOREIGN TABLE timed (id int OPTIONS (column ':key'
 	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', key_prefix 'timed/')",
 	"INSERT INTO timed VALUES (1, 'old', 0, 1000)";
 for my $try (
-	[ 'UPDATE timed SET n = n + 1 WHERE id = 1', 'HBase Mutation: Put after a look' ],
+	[ 'UPDATE timed SET n = n + 1 WHERE id = 1', 'HBase Mutation: read, then Put' ],
 	[ 'UPDATE timed SET n = n + 1 WHERE id > 1', 'No Direct Update: The conditions do not list the row keys' ],
 	[ 'UPDATE timed SET n = n * 2 WHERE id = 1', 'No Direct Update: The new value must be computed for each row' ],
 	[ "UPDATE child SET v = 'x' WHERE id = 1", 'No Direct Update: The table is a partition' ],

@@ -66,8 +66,8 @@ sub large_transactions
 	my ($writes) = @_;
 	my ($safe, $exclusive) = map { min(@$_) . ' to ' . max(@$_) }
 		map { [ cells($writes, "$_ with the endpoint") ] } qw(transaction exclusive);
-	return "With the safe recipe, large transactions take $safe times as long as plain Puts,"
-		. " which do not check for conflicts ($exclusive with `exclusive`).\n";
+	return "Large transactions take $safe times as long as Java's writes, which do not check for conflicts"
+		. " ($exclusive times on exclusive tables).\n";
 }
 
 # Returns the README with the figures of $report (latest.json, decoded), and of the texts of cold.md and writes.md.

@@ -1,5 +1,3 @@
--- t/full/recovery.pl and t/journal/crashes.pl run this page after real restores and crashes.
+-- t/full/recovery.pl runs this page after real restores.
 \i person.sql
 CREATE FOREIGN TABLE orders (id text, note text) SERVER hbase OPTIONS (table_name 'manual_rows', key_prefix 'orders', family 'd', key 'id');
-CREATE FOREIGN TABLE counter (shop int OPTIONS (column ':key'), id int OPTIONS (column ':key'), n int NOT NULL)
-  SERVER hbase OPTIONS (family 'd', encoding 'postgres', write_mode 'transaction');
