@@ -17,7 +17,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends postgresql-comm
  && apt-get install -y --no-install-recommends postgresql-15 \
  && dpkg-query -W -f '${Version}' postgresql-15 >/base-version \
  && echo "deb ${MIRROR%/}-security bookworm-security main" >>/etc/apt/sources.list
-RUN printf '%s\n' '#!/bin/sh -e' 'install -d -o postgres "$PGDATA"' \
+RUN printf '%s\n' '#!/bin/sh -e' 'install -d -m 700 -o postgres "$PGDATA"' \
       '[ -s "$PGDATA/PG_VERSION" ] || gosu postgres bash -c "initdb -A scram-sha-256 --pwfile=<(echo $POSTGRES_PASSWORD)"' \
       'exec gosu postgres "$@"' >/entrypoint && chmod +x /entrypoint
 # The last two settings only shorten the build.

@@ -72,6 +72,9 @@ subtest 'SQL tests' => sub {
 	my $adds = entry('adds: New:') =~ s{one}{sql/}r;
 	like(sql("a\n  New: 1\nb\nc\nNew: 2\nb\n", $adds), $passes, 'a line that all tests may add passes anywhere');
 	like(sql("a\nNew: 1\nc\nb\n", $adds), $fails, '... but not in place of another');
+	my $rewords = entry('rewords: b => new b') =~ s{one}{sql/}r;
+	like(sql("a\nnew b\nc\n new b\n", $rewords), $passes, 'a text that all tests may reword passes anywhere');
+	like(sql("a\nnew b\nx\nb\n", $rewords), $fails, '... but not with another change');
 	like(verdict('', 'sql', 'one', "$work/expected", "$work/none"), qr/\Afails/, 'a missing result fails');
 };
 
