@@ -2,15 +2,17 @@
 # The context is a Debian 12 from debootstrap.
 FROM scratch AS debian
 COPY . /
-ENV DEBIAN_FRONTEND=noninteractive LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin:/sbin:/bin
+ENV LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 RUN printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d
 
 FROM debian AS java
+ARG DEBIAN_FRONTEND=noninteractive
 RUN apt-get update && apt-get install -y --no-install-recommends openjdk-17-jre-headless maven
 
 # PostgreSQL comes from the last point release.  The security archive is added afterwards, so this image is usually
 # older than its package archive, as is an official image that was pulled some months ago.
 FROM debian AS postgres
+ARG DEBIAN_FRONTEND=noninteractive
 ARG MIRROR
 RUN apt-get update && apt-get install -y --no-install-recommends postgresql-common gosu \
  && echo 'create_main_cluster = false' >>/etc/postgresql-common/createcluster.conf \

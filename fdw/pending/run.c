@@ -4,7 +4,7 @@
  *
  * Readers mostly move forward from key to key, so the last block that was read stays in memory, with the offset of
  * the next record.  A large transaction has many runs, so a block is read only when one of its records is needed, and a
- * buffer that large records have enlarged is freed after them.
+ * buffer that large records have enlarged is freed when the run moves past them.
  */
 #include "run.h"
 #include "pending.h"
@@ -117,16 +117,17 @@ record_key_at_offset(const HtableRun *run, int offset, RunRecordHeader *head)
 static void
 go_to_block(HtableRun *run, int block)
 {
-	if (run->buffer.len > RUN_BLOCK_TARGET_BYTES + RUN_SMALL_RECORD_BYTES)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(run));
-
-		pfree(run->buffer.data);
-		initStringInfo(&run->buffer);
-		MemoryContextSwitchTo(caller);
-	}
 	run->block = block;
 	run->is_in_buffer = false;
+	if (run->buffer.len > (block < run->nblocks ? RUN_BLOCK_TARGET_BYTES + RUN_SMALL_RECORD_BYTES : 0))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(run));
+		char	   *old = run->buffer.data;
+
+		initStringInfo(&run->buffer);
+		pfree(old);
+		MemoryContextSwitchTo(caller);
+	}
 }
 
 void

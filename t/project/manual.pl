@@ -152,7 +152,7 @@ sub prepare
 		'GRANT USAGE ON SCHEMA public TO PUBLIC');
 	eventually(sub { !$pg->has_peer }) or die "the peer of a mirror stays\n";
 	$t->htool((map { "drop\t$_" } @{ $CREATES{$name} // [] }), map { "create\t$_\td" } @{ $EXPECTS{$name} // [] });
-	return if grep { $_->{sql} =~ /^CREATE EXTENSION .*htable_fdw/m } @steps;
+	return if grep { $_->{sql} =~ /^ *CREATE EXTENSION .*htable_fdw/m } @steps;
 	$pg->run('CREATE EXTENSION htable_fdw');
 	$t->make_server($pg->db, 'hbase', write_mode => 'transaction');
 	return $pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase');

@@ -45,10 +45,13 @@ hbase_host() { if secure; then echo localhost; else echo 127.0.0.1; fi; }
 
 # Starts and does not wait, so that PostgreSQL can start meanwhile.
 hbase_start_begin() {
-    local java8='' classes=$JAVA_CLASSES main=()
+    local old_master_port java8='' classes=$JAVA_CLASSES main=()
     if hbase_alive; then return; fi
     choose_port zk_port "${HTABLE_ZK_PORT:-}" 21810
+    old_master_port=$(state_get master_port)
     choose_port master_port "${HTABLE_MASTER_PORT:-}" 16100
+    # A killed master's session lasts a day, and only a master at the same address takes over from it.
+    if [ "$(state_get master_port)" != "$old_master_port" ]; then rm -rf "$HBASE_HOME_DIR/data/zookeeper"; fi
     choose_rs_port
     # Short leases, so that the tests see some run out; HTABLE_HOST is its name.
     HTABLE_LEASE=${HTABLE_LEASE:-8000} HTABLE_MSLAB=${HTABLE_MSLAB:-false} HTABLE_LOG_PAUSE=${HTABLE_LOG_PAUSE:-100} \
