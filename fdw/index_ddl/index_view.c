@@ -6,6 +6,7 @@
 
 #include "funcapi.h"
 #include "utils/builtins.h"
+#include "utils/tuplestore.h"
 
 PG_FUNCTION_INFO_V1(htable_defined_indexes);
 PG_FUNCTION_INFO_V1(htable_unused_indexes);
