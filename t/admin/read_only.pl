@@ -75,7 +75,8 @@ my %reads = (
 # Functions that do not change HBase and are not called here.  mirror_copies.pl calls those of mirrors.
 my @local = qw(fdw_handler fdw_validator keep_cells stat_reset stat_servers_1_7 commit_attempts
 	commit_rows commit_forget mirror_compare
-	mirror_retry mirror_wait mirror_end refuse_change check_index_command);
+	mirror_retry mirror_wait mirror_end refuse_change check_index_command
+	add_parent remove_parent parent_obstacles parent_statements);
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
 	. " WHERE starts_with(proname, 'htable_')") } ],
