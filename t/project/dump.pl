@@ -144,6 +144,8 @@ CREATE FOREIGN TABLE migrated (id text OPTIONS (column ':key'), name text) SERVE
 ALTER TABLE migrated DROP name;
 CREATE FOREIGN TABLE indexed (id text, name text) SERVER gone OPTIONS (family 'cf', key 'id', indexes 'index_definitions',
 	index_definitions '{"format": 1, "indexes": [{"name": "by_name", "id": "0000002a84004e86", "columns": ["name"]}]}');
+CREATE FOREIGN TABLE keyed (id text COLLATE "C" NOT NULL, name text) SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf', key 'id');
+SELECT htable_add_parent('keyed');
 SQL
 
 # Each option of the reference is in the dump, so none can be forgotten here.
