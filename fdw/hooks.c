@@ -232,7 +232,7 @@ on_object_access(ObjectAccessType access, Oid class, Oid object, int column, voi
 		next.object_access(access, class, object, column, arg);
 	if (access != OAT_DROP || column != 0)
 		return;
-	htable_redo_before_drop(class);
+	htable_redo_before_drop(class, object);
 	if (has_mirrors)
 		htable_mirror_before_drop(class, object);
 }

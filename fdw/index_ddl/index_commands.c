@@ -516,7 +516,9 @@ check_may_build(const HtableIndexCommand *command, Oid relid)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to build an index on foreign table \"%s\"", get_rel_name(relid)),
-				 errdetail("That creates an HBase table, and so needs EXECUTE on the function htable_move.")));
+				 errdetail("Building an index creates an HBase table."),
+				 errhint("A superuser can run GRANT EXECUTE ON FUNCTION htable_move TO %s.",
+						 quote_identifier(GetUserNameFromId(GetUserId(), false)))));
 }
 
 static void

@@ -4,6 +4,7 @@
  */
 #include "table_move.h"
 
+#include "access/attmap.h"
 #include "access/genam.h"
 #include "access/table.h"
 #include "access/xact.h"

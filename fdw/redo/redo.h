@@ -344,7 +344,7 @@ htable_redo_database_lock(Oid database)
 }
 
 /* These send the entries that a DROP would strand, or raise 55006. */
-extern void htable_redo_before_drop(Oid class);
+extern void htable_redo_before_drop(Oid class, Oid object);
 extern void htable_redo_before_drop_database(const char *name);
 
 #endif							/* HTABLE_REDO_H */

@@ -9,6 +9,8 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/index.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_foreign_server.h"
@@ -17,6 +19,7 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/lsyscache.h"
 
 static bool
 is_being_dropped(Oid class, Oid object)
@@ -98,13 +101,26 @@ send_before_drop(Oid database, bool drops_all)
 	}
 }
 
+/* PostgreSQL protects an extension's tables from DROP, but not their indexes.  REINDEX CONCURRENTLY renames first. */
+static void
+refuse_drop_of_redo_index(Oid relid)
+{
+	if (get_rel_relkind(relid) == RELKIND_INDEX && strcmp(get_rel_name(relid), "htable_redo_index") == 0 &&
+		OidIsValid(getExtensionOfObject(RelationRelationId, IndexGetRelation(relid, false))))
+		ereport(ERROR,
+				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				 errmsg("cannot drop index htable_redo_index because extension htable_fdw requires it")));
+}
+
 void
-htable_redo_before_drop(Oid class)
+htable_redo_before_drop(Oid class, Oid object)
 {
 	bool		drops_all = is_being_dropped(ExtensionRelationId, get_extension_oid("htable_fdw", true));
 
 	if (drops_all || class == UserMappingRelationId || class == ForeignServerRelationId)
 		send_before_drop(MyDatabaseId, drops_all);
+	else if (class == RelationRelationId)
+		refuse_drop_of_redo_index(object);
 }
 
 /* This precedes the command's lock on the database, which would keep a worker from connecting. */

@@ -100,7 +100,9 @@ open_valid_index(Relation table)
 			return index;
 		index_close(index, AccessShareLock);
 	}
-	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("table htable_redo has no valid index")));
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("table htable_redo has no valid index"),
+			 errhint("Run CREATE INDEX htable_redo_index ON htable_redo (id, piece).")));
 }
 
 static void

@@ -123,6 +123,8 @@ is(state_of($pg->db, q{UPDATE seen SET n = 0 WHERE k < '3'; UPDATE debit SET n =
 is(state_of($pg->db, 'SET LOCAL ROLE reader; SELECT htable_commit_forget('
 	. $pg->value('SELECT id FROM htable_incomplete_commits') . ')'), '42501', 'an ordinary role cannot forget it');
 is(state_of($pg->db, 'TRUNCATE htable_redo'), '55006', 'a superuser cannot remove it by accident');
+is(state_of($pg->session, "DROP INDEX $_ htable_redo_index"), '2BP01', "... nor its index: DROP INDEX $_")
+	for '', 'CONCURRENTLY';
 like(messages_of($pg->session, 'SET htable_fdw.read_only = on; TABLE debit'), qr/may lack rows/,
 	'a session with read_only warns instead of finishing it');
 is_finished_by(q{INSERT INTO blind (k, note) VALUES ('#', 'later')}, 'a write without a read finishes it first');
