@@ -325,6 +325,8 @@ htable_worker_connect_to_database(void)
 		{"default_transaction_read_only", "off"},
 		{"transaction_timeout", "0"},
 		{"search_path", ""},
+		/* A mirror's triggers may read foreign tables. */
+		{HTABLE_BUDGET_SETTING_NAME, "-1"},
 		/* Below deadlock_timeout, so that a worker gives up before a user's transaction fails. */
 		{"lock_timeout", "500ms"},
 		/* If a crash loses a commit, its changes are in the queue again. */

@@ -108,7 +108,12 @@ $pg->run('CREATE TABLE seen (k text)',
 is((eventually(sub { $pg->db->pg_notifies }) // [])->[2], 'k101',
 	'a trigger of the mirror notifies sessions, also a deferred one');
 is($pg->value("SELECT string_agg(k, ' ') FROM seen"), 'k101', '... and fires only for rows that differ');
-$pg->run('DROP TRIGGER note ON l');
+$pg->run('SET htable_fdw.examined_rows_limit = -1', 'ALTER SYSTEM SET htable_fdw.examined_rows_limit = 1',
+	'SELECT pg_reload_conf()', q{CREATE OR REPLACE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
+	  $$BEGIN PERFORM FROM public.f WHERE k IN ('k100', 'k101', 'k102'); RETURN NULL; END$$},
+	"UPDATE f SET s = 'third' WHERE k = 'k101'");
+ok($pg->follows('f', 'l'), "the budget does not count a trigger's reads");
+$pg->run('ALTER SYSTEM RESET htable_fdw.examined_rows_limit', 'SELECT pg_reload_conf()', 'DROP TRIGGER note ON l');
 is($pg->mirror('l', 'last_comparison'), $compared, 'all that took no comparison');
 
 # ---- a second mirror, of another role ----
