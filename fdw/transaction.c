@@ -97,6 +97,7 @@ before_commit(void)
 		has_collected = true;
 		htable_journal_recover_crashed_slots();
 	}
+	htable_redo_free_stranded_slots();
 	htable_redo_ensure_workers();
 	htable_session_before_end();
 	htable_move_mark_tables_complete();

@@ -12,7 +12,7 @@
  *								Refused (index_statement.c, write/expiry.c).
  *	through another foreign table
  *								Refused by the statement, and again by COMMIT, if the writer's cluster has the index.
- *	by a replay of htable_redo	The COMMIT has written the entries.
+ *	by a replay of htable_redo	The COMMIT has written the entries.  A later build sends the rows first, or fails.
  *	from the commit journal		The entries are written first (journal/journal_rows.c).
  *	by htable_move				It refuses an HBase table that a foreign table names.
  *	by TRUNCATE or htable_drop_table

@@ -16,6 +16,7 @@
 #include "pgstat.h"
 #include "storage/lmgr.h"
 #include "storage/predicate.h"
+#include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -26,6 +27,9 @@
 
 /* Bytes that HBase stores with each entry's key. */
 #define ENTRY_OVERHEAD_BYTES	24
+
+/* How long CONCURRENTLY at first queues for a parent's lock, which holds up all statements that come later. */
+#define FIRST_LOCK_TIMEOUT_MS	50
 
 typedef struct IndexBuild
 {
@@ -89,7 +93,7 @@ is_changed(const IndexBuild *build, rc_bytes row_key)
 }
 
 static void
-sort_entries(IndexBuild *build)
+sort_entries(IndexBuild *build, int waived)
 {
 	HtableIndexSet *set = build->set;
 	HtableDecoder *decoder = htable_decoder_make(set->table, NIL, NIL);
@@ -98,7 +102,7 @@ sort_entries(IndexBuild *build)
 	const rc_row *row;
 
 	decoder->as_of.time_to = PG_INT64_MAX;
-	scan = htable_unplanned_open(decoder, build->userid, "index", 0);
+	scan = htable_unplanned_open(decoder, build->userid, "index", waived);
 	htable_indexes_widen_lookup(set, &get);
 	scan->read.filter = get.no_values ?
 		htable_value_stripping_filter(get.but_values_of, htable_session_host(scan->connection)) : (rc_bytes) {0};
@@ -280,6 +284,7 @@ scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, build.userid));
 	bool		creates = index->id == NULL;
 	uint32		random;
+	int64		unsent;
 
 	check_table_can_have_index(connection, table, index);
 	if (!pg_strong_random(&random, sizeof(random)))
@@ -288,8 +293,14 @@ scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
 		index->id = MemoryContextStrdup(caller, htable_index_id(table, index, random));
 	build.set = htable_index_set_open(connection, table, list_make1(index));
 	build.pending = htable_pending_find(table->serverid, table->table_name);
-	htable_redo_before_write(table->table_name, (rc_bytes) {0});
-	sort_entries(&build);
+	if ((unsent = htable_redo_before_write(table->table_name, (rc_bytes) {0})) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot build an index while commit %lld is incomplete", (long long) unsent),
+				 errdetail("The index would lack the rows of that commit."),
+				 errhint("First run htable_commit_finish() or htable_commit_forget().")));
+	/* The second scan of CONCURRENTLY follows a commit, so the budget would leave an invalid index behind. */
+	sort_entries(&build, creates ? 0 : HTABLE_SKIP_ROW_BUDGET);
 	if (creates)
 		create_hbase_table(&build);
 	if (fills)
@@ -335,6 +346,46 @@ commit_and_wait(Oid relid, LOCKMODE mode)
 	pgstat_progress_update_param(PROGRESS_CREATEIDX_PHASE, PROGRESS_CREATEIDX_PHASE_WAIT_1);
 	WaitForLockers(tag, mode, true);
 	PushActiveSnapshot(GetTransactionSnapshot());
+}
+
+/* One attempt of htable_lock_concurrently. */
+typedef struct TimedLock
+{
+	Oid			relid;
+	LOCKMODE	mode;
+	int64		timeout_ms;
+} TimedLock;
+
+static bool
+lock_with_timeout(void *arg)
+{
+	const TimedLock *lock = arg;
+	int			level = NewGUCNestLevel();
+
+	(void) set_config_option("lock_timeout", psprintf(INT64_FORMAT, Min(lock->timeout_ms, INT_MAX)), PGC_USERSET,
+							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	LockRelationOid(lock->relid, lock->mode);
+	AtEOXact_GUC(true, level);
+	return true;
+}
+
+/* The timeout doubles, so that a steady stream of long transactions cannot keep the lock away for ever. */
+void
+htable_lock_concurrently(Oid relid, LOCKMODE mode)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+	for (TimedLock lock = {relid, mode, FIRST_LOCK_TIMEOUT_MS};; lock.timeout_ms *= 2)
+	{
+		ErrorData  *error;
+
+		WaitForLockers(tag, mode, false);
+		if ((error = htable_attempt(lock_with_timeout, &lock, true)) == NULL)
+			return;
+		if (error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+			ReThrowError(error);
+	}
 }
 
 void

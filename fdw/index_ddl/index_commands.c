@@ -584,6 +584,8 @@ show_index_on_parent(Oid parent, IndexStmt *stmt, char *name, const char *sql)
 
 	stmt->relation = makeRangeVar(get_namespace_name(get_rel_namespace(parent)), get_rel_name(parent), -1);
 	stmt->idxname = name;
+	if (stmt->concurrent)
+		htable_lock_concurrently(parent, ShareLock);
 	stmt->concurrent = false;
 	LockRelationOid(parent, ShareLock);
 	plan->commandType = CMD_UTILITY;
@@ -691,6 +693,10 @@ htable_index_command_begin(HtableIndexCommand *command)
 
 	foreach(lc, command->actions)
 		run_action(command, lfirst(lc));
+	/* What is left of DROP INDEX CONCURRENTLY drops the parent's index. */
+	if (command->concurrently && command->is_shown && command->rest != NULL)
+		htable_lock_concurrently(parent_over_table(((IndexAction *) linitial(command->actions))->relid),
+								 AccessExclusiveLock);
 	return command->rest;
 }
 

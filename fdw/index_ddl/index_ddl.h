@@ -52,6 +52,9 @@ extern void htable_refuse_index(Oid relid, const char *reason, const char *hint)
 extern void htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently);
 extern void htable_index_drop(Oid relid, const char *name, bool concurrently);
 
+/* Locks a relation without holding up other statements behind a long transaction. */
+extern void htable_lock_concurrently(Oid relid, LOCKMODE mode);
+
 /* Replaces the definition with this name, or adds one.  A NULL definition removes it. */
 extern void htable_index_store(Oid relid, const char *name, HtableIndexDefinition *index);
 

@@ -70,7 +70,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 
 	/* A mirror shows only committed rows, so ignore a pending bulk load; its rows arrive after COMMIT. */
 	table = reader->table = htable_unplanned_open(reader->decoder, GetUserId(), NULL,
-												  HTABLE_SKIP_BULK_LOAD_CHECK | HTABLE_SKIP_BUDGET);
+												  HTABLE_SKIP_BULK_LOAD_CHECK | HTABLE_SKIP_ROW_BUDGET);
 	table->read.ranges = htable_fetch_ranges(ranges);
 	table->read.nranges = ranges->nranges;
 	table->read.limit = limit;

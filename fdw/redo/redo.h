@@ -307,8 +307,11 @@ extern void htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_rea
  */
 extern void htable_redo_before_read(const rc_read *read);
 
-/* Likewise before a write without a read, of one row or, with an empty key, of the whole table. */
-extern void htable_redo_before_write(const char *table_name, rc_bytes key);
+/*
+ * Likewise before a write without a read, of one row or, with an empty key, of the whole table.  Returns the ID of an
+ * inherited entry whose rows are still missing, or 0.
+ */
+extern int64 htable_redo_before_write(const char *table_name, rc_bytes key);
 
 /* ---- redo_presence.c ---- */
 
@@ -346,5 +349,8 @@ htable_redo_database_lock(Oid database)
 /* These send the entries that a DROP would strand, or raise 55006. */
 extern void htable_redo_before_drop(Oid class, Oid object);
 extern void htable_redo_before_drop_database(const char *name);
+
+/* Frees the slots of the inherited entries that this transaction's DROPs strand.  It is called before the commit. */
+extern void htable_redo_free_stranded_slots(void);
 
 #endif							/* HTABLE_REDO_H */

@@ -17,9 +17,54 @@
 #include "catalog/pg_user_mapping.h"
 #include "commands/dbcommands.h"
 #include "commands/extension.h"
+#include "lib/ilist.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
+
+/* An inherited entry that a DROP strands.  It leaves the list when the DROP's (sub)transaction ends. */
+typedef struct StrandedEntry
+{
+	dlist_node	link;
+	int64		id;
+} StrandedEntry;
+
+static dlist_head stranded_entries = DLIST_STATIC_INIT(stranded_entries);
+
+static void
+forget_stranded_entry(void *entry)
+{
+	dlist_delete(&((StrandedEntry *) entry)->link);
+}
+
+static void
+strand_entry(int64 id)
+{
+	StrandedEntry *entry;
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &stranded_entries)
+	{
+		if (dlist_container(StrandedEntry, link, iter.cur)->id == id)
+			return;
+	}
+	ereport(WARNING,
+			(errmsg("incomplete commit %lld can no longer be finished", (long long) id),
+			 errdetail("It is older than this copy of the data directory, and has not been sent from here.")));
+	entry = MemoryContextAlloc(CurTransactionContext, sizeof(StrandedEntry));
+	entry->id = id;
+	htable_at_reset(CurTransactionContext, forget_stranded_entry, entry);
+	dlist_push_head(&stranded_entries, &entry->link);
+}
+
+void
+htable_redo_free_stranded_slots(void)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &stranded_entries)
+		htable_redo_free_slot(dlist_container(StrandedEntry, link, iter.cur)->id);
+}
 
 static bool
 is_being_dropped(Oid class, Oid object)
@@ -80,10 +125,7 @@ send_before_drop(Oid database, bool drops_all)
 		/* A DROP is one way to cut a copy off from production, so an inherited entry does not prevent it. */
 		if (htable_redo_slot_is_inherited(slot))
 		{
-			ereport(WARNING,
-					(errmsg("incomplete commit %lld can no longer be finished", (long long) id),
-					 errdetail("It is older than this copy of the data directory, and has not been sent from here.")));
-			htable_redo_free_slot(id);
+			strand_entry(id);
 			continue;
 		}
 		error = htable_attempt(await_whole_entry, &id, true);

@@ -129,7 +129,10 @@ replay_in_other_database(const HtableRedoSlot *slot, int64 id, const rc_read *re
 		htable_raise_finisher_failure(database, id, has_run);
 }
 
-/* Statements take turns.  One that has waited through a failed attempt shares its failure, instead of repeating it. */
+/*
+ * Statements take turns.  One that has waited through a failed attempt shares its failure, instead of repeating it.
+ * A DROP takes no turn, since the turn's holder may be waiting for a worker that needs the DROP's locks.
+ */
 void
 htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read)
 {
@@ -149,23 +152,27 @@ htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read)
 	{
 		htable_refuse_if_read_only("the rest of an incomplete commit");
 		failures = htable_redo_failures(id).count;
-		(void) LockAcquire(&turn, ExclusiveLock, false, false);
+		if (read != NULL)
+			(void) LockAcquire(&turn, ExclusiveLock, false, false);
 		wait_for_sender(id);
 		if (is_needed(slot, id, read))
 			(database == MyDatabaseId ? replay_in_own_database : replay_in_other_database) (slot, id, read, failures);
-		LockRelease(&turn, ExclusiveLock, false);
+		if (read != NULL)
+			LockRelease(&turn, ExclusiveLock, false);
 	}
 }
 
-static void
+/* Returns the ID of an inherited entry whose rows the read lacks, or 0. */
+static int64
 await_commits(const rc_read *read, bool awaits_all)
 {
 	HtableRedoShared *shared;
+	int64		inherited = 0;
 
 	if (RecoveryInProgress())
 		wait_for_primary(read);
 	if (RecoveryInProgress() || (shared = htable_redo_shared()) == NULL)
-		return;
+		return 0;
 	htable_redo_search(true);
 	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
 	{
@@ -175,21 +182,26 @@ await_commits(const rc_read *read, bool awaits_all)
 		if (id != 0 && (slot->is_abandoned || slot->has_local_changes || awaits_all) &&
 			htable_redo_slot_overlaps(slot, read) &&
 			(slot->is_abandoned || !TransactionIdIsInProgress((TransactionId) id)))
+		{
 			htable_redo_await(slot, id, read);
+			if (htable_redo_slot_is_inherited(slot))
+				inherited = id;
+		}
 	}
+	return inherited;
 }
 
 void
 htable_redo_before_read(const rc_read *read)
 {
 	/* The workers of mirrors find a COMMIT's keys in their outbox, which is a local table. */
-	await_commits(read, MyBackendType == B_BG_WORKER && !IsParallelWorker());
+	(void) await_commits(read, MyBackendType == B_BG_WORKER && !IsParallelWorker());
 }
 
-void
+int64
 htable_redo_before_write(const char *table_name, rc_bytes key)
 {
-	await_commits(&(rc_read) {
+	return await_commits(&(rc_read) {
 		.table = htable_text_bytes(table_name),.ranges = &(rc_range) {key, key, true, true},.nranges = 1
 	}, key.len == 0);
 }

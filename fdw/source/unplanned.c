@@ -86,7 +86,7 @@ htable_unplanned_open(HtableDecoder *decoder, Oid userid, const char *action, in
 	htable_before_unplanned_read(mapping);
 	table->read.ranges = htable_fetch_ranges(htable_ranges_prefix(mapping->key_prefix));
 	table->read.nranges = 1;
-	table->read.charge = waived & HTABLE_SKIP_BUDGET ? NULL : htable_budget();
+	table->read.charge = waived & HTABLE_SKIP_ROW_BUDGET ? NULL : htable_budget();
 	table->read.may_reopen = true;
 	htable_init_read_from_decoder(table->connection, decoder, &table->read);
 	MemoryContextSwitchTo(caller);

@@ -11,7 +11,7 @@
 #define HTABLE_SKIP_BULK_LOAD_CHECK		0x01	/* Skip the check for a bulk load that waits for COMMIT (55006). */
 #define HTABLE_SKIP_PHOENIX_CHECK	0x02	/* Skip the comparison of the declaration with Phoenix's catalog (55000). */
 #define HTABLE_SKIP_RETENTION_CHECK	0x04	/* Skip the check that HBase still has the versions that as_of needs. */
-#define HTABLE_SKIP_BUDGET	0x08	/* Do not count the read toward examined_rows_limit. */
+#define HTABLE_SKIP_ROW_BUDGET	0x08	/* Do not count the read toward examined_rows_limit. */
 
 /* An open read of a foreign table without a plan.  The caller may change `read` before it fetches rows. */
 typedef struct HtableUnplanned

@@ -3,10 +3,12 @@
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMove qw(dump_of value);
+use HTableNode qw(eventually);
 use HTableTest qw(messages_of);
 use HTableUtils qw(outcome plan_of state_of);
 use Test::More;
@@ -158,6 +160,19 @@ foreach my $case (
 }
 is(state_of($db, 'CREATE INDEX book_year ON book (title)'), '42P07', 'another definition under a taken name fails');
 is(state_of($db, 'CREATE INDEX ON book (lower(title))'), '0A000', 'an index that HBase cannot have is refused');
+
+# A lock on the parent alone stands for a transaction that begins after the command's waits for the partition.
+foreach my $sql ('CREATE INDEX CONCURRENTLY c ON book (title)', 'DROP INDEX CONCURRENTLY c')
+{
+	my $open = $t->connect;
+	$open->do('BEGIN; LOCK ONLY book IN ROW EXCLUSIVE MODE');
+	$db->do($sql, { pg_async => PG_ASYNC });
+	eventually(sub { value($admin, "SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
+	is(state_of($admin, 'LOCK ONLY book IN ROW EXCLUSIVE MODE NOWAIT; SELECT'), q{}, "$sql holds up no writer");
+	$open->do('COMMIT');
+	$db->pg_result;
+	$open->disconnect;
+}
 
 # ---- aggregates ----
 

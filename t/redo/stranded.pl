@@ -36,6 +36,23 @@ for my $drop ('SERVER hbase CASCADE', 'EXTENSION htable_fdw CASCADE', 'SCHEMA pu
 	is(state_of($db, "DROP $drop") . $u->stored, 'debit credit', '... or first sends the rows');
 }
 
+# The reader has its turn first, and its worker needs the table htable_redo, which the DROP has locked.
+$pg->run('CREATE DATABASE doomed');
+my ($dropper, $open, $reader) = ($u->declare($pg->session('doomed')), $pg->session('doomed'), $pg->session);
+$u->refuse(1);
+$u->transfer($dropper);
+$open->do(q{BEGIN; SELECT FROM debit WHERE k = 'none'});
+$dropper->do('DROP EXTENSION htable_fdw CASCADE', { pg_async => PG_ASYNC });
+eventually(sub { $pg->value("SELECT pg_blocking_pids($dropper->{pg_pid}) <> '{}'") });
+$reader->do('TABLE credit', { pg_async => PG_ASYNC });
+eventually(sub { $pg->value(q{SELECT count(*) FROM pg_stat_activity WHERE wait_event ~* 'WorkerShutdown'}) });
+$u->refuse(0);
+$open->do('COMMIT');
+ok(eventually(sub { $dropper->pg_ready && $reader->pg_ready }), 'DROP does not deadlock with another database');
+is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } $dropper, $reader) . $u->stored,
+	'debit credit', '... and both statements succeed');
+$pg->run('DROP DATABASE doomed WITH (FORCE)');
+
 $pg->run('CREATE DATABASE doomed', q{ALTER DATABASE doomed SET session_preload_libraries = plpgsql});
 $u->refuse(1);
 $u->transfer($u->declare($pg->session('doomed')));
@@ -95,8 +112,13 @@ for my $name (sort keys %copies)
 	is($copy->value(q{SELECT count(*) FROM htable_incomplete_commits WHERE obstacle ~ 'copied or restored'}), 3,
 		'... and lists the entries');
 	$copy->session->do('TABLE credit');
-	is(scalar(() = $copy->logged =~ /not sent, because the data directory/g), 3, '... and logs each once');
+	my $since_start = $copy->logged =~ s/.*starting PostgreSQL//sr;
+	is(scalar(() = $since_start =~ /not sent, because the data directory/g), 3, '... and logs each once');
 }
+is(state_of($pg->db, 'CREATE INDEX ON credit (note)'), '55000', 'a copy builds no index that would lack the rows');
+$pg->run($_) for 'BEGIN; DROP SERVER hbase CASCADE; ROLLBACK',
+	'BEGIN; SAVEPOINT s; DROP SERVER hbase CASCADE; ROLLBACK TO s; COMMIT';
+like(messages_of($pg->db, 'TABLE credit'), qr/may lack rows/, 'a read still warns after a DROP that is rolled back');
 like(messages_of($copies{'a base backup'}->db, 'DROP SERVER hbase CASCADE') . $u->stored,
 	qr/^(?!.*ERROR).*can no longer be finished.*debit$/s, 'a copy may drop its server, with a warning');
 $pg->run('SELECT htable_commit_finish((SELECT min(id) FROM htable_incomplete_commits))',

@@ -250,6 +250,16 @@ SKIP:
 	$db->rollback;
 }
 
+{
+	my $builder = $t->connect;
+	$builder->do(q{ALTER FOREIGN TABLE wide OPTIONS (exclusive 'on', write_mode 'transaction')});
+	$builder->do("SET $SETTING = 600");
+	is(eval { $builder->do('CREATE INDEX CONCURRENTLY second_scan ON wide (c)'); '' } // $builder->errstr, '',
+		'the budget does not stop a concurrent index build after its first commit');
+	$builder->do('DROP INDEX IF EXISTS second_scan');
+	$builder->disconnect;
+}
+
 # ---- what a statement is ----
 
 sub state_under_budget
