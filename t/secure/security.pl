@@ -238,7 +238,7 @@ like(complaint($owner, "ALTER SERVER good OPTIONS ($_)"), qr/^42501 .*only super
 like(complaint($owner, "CREATE SERVER own FOREIGN DATA WRAPPER htable_fdw"
 	. " OPTIONS (quorum 'x', auth 'kerberos', keytab '$keytabs/admin.keytab', principal 'admin')"),
 	qr/^42501 /, '... nor make a server that logs in');
-like(complaint($alice, 'SELECT * FROM good_t'), qr/^42501 .*owner is no superuser/s,
+like(complaint($alice, 'SELECT * FROM good_t'), qr/^42501 .*owner is not a superuser/s,
 	'a login of a role goes to no server that others lead');
 $db->do('ALTER SERVER good OWNER TO postgres');
 $db->do('DROP USER MAPPING FOR alice SERVER good');
