@@ -163,21 +163,32 @@ htable_indexes_remove_obsolete(void)
 	}
 }
 
-/* Other columns of an index may have changed since the COMMIT, and other rows may have taken its unique values. */
-void
-htable_indexes_before_late_changes(HtableIndexSet *set, const rc_bytes *keys, rc_netrow **nets, int n)
+/* ---- incomplete commits ---- */
+
+/*
+ * Other columns of an index may have changed since the COMMIT, and other rows may have taken its unique values.  On a
+ * restored server, the index may even be newer than the COMMIT.
+ */
+static bool
+write_entries_of_late_rows(void *arg)
 {
+	const HtableLateRows *rows = arg;
+	HtableIndexSet *set = htable_index_set_of_table(rows->connection, rows->relid);
 	const rc_row **stored;
 
-	if (set->has_unique)
+	if (set == NULL)
+		return true;
+	if (set->has_unique || rows->changes == NULL)
 		htable_table_lock(set->table->table_name, true);
-	stored = htable_read_indexed_cells(set, keys, n);
-	for (int i = 0; i < n; i++)
+	stored = htable_read_indexed_cells(set, rows->keys, rows->n);
+	for (int i = 0; i < rows->n; i++)
 	{
-		(void) htable_keymap_add(&set->late_changes, set->context, keys[i], PointerGetDatum(nets[i]));
+		const rc_netrow *change = rows->changes != NULL ? rows->changes[i] : NULL;
+
+		(void) htable_keymap_add(&set->late_changes, set->context, rows->keys[i], PointerGetDatum(change));
 		htable_foreach_index(each, set)
 		{
-			HtableIndexEntry entry = htable_entry_of_row(set, each->index, keys[i], stored[i], nets[i], true);
+			HtableIndexEntry entry = htable_entry_of_row(set, each->index, rows->keys[i], stored[i], change, true);
 
 			if (entry.key.len > 0)
 				htable_entry_put(set, each, entry.key, htable_instant_now());
@@ -186,6 +197,25 @@ htable_indexes_before_late_changes(HtableIndexSet *set, const rc_bytes *keys, rc
 	}
 	htable_index_set_flush(set);
 	htable_unique_check(set, false);
+	return true;
+}
+
+bool
+htable_index_late_rows(HtableLateRows rows)
+{
+	ErrorData  *error;
+
+	if (!htable_has_own_indexes(rows.relid, rows.table_name))
+		rows.relid = htable_table_with_other_index(rows.connection, rows.table_name, InvalidOid);
+	if (!OidIsValid(rows.relid) || (error = htable_attempt(write_entries_of_late_rows, &rows, true)) == NULL)
+		return true;
+	if (error->sqlerrcode == ERRCODE_UNIQUE_VIOLATION)
+	{
+		error->elevel = WARNING;
+		error->hint = "A later transaction has taken the value. Change its row, and finish the commit if it remains.";
+	}
+	ThrowErrorData(error);
+	return false;
 }
 
 /* ---- created and dropped indexes ---- */

@@ -12,7 +12,8 @@
  *								Refused (index_statement.c, write/expiry.c).
  *	through another foreign table
  *								Refused by the statement, and again by COMMIT, if the writer's cluster has the index.
- *	by a replay of htable_redo	The COMMIT has written the entries.  A later build sends the rows first, or fails.
+ *	by a replay of htable_redo	The COMMIT has written the entries.  A later build sends the rows first.  On a restored
+ *								server, the rows are indexed again before they count as sent (journal/journal_calls.c).
  *	from the commit journal		The entries are written first (journal/journal_rows.c).
  *	by htable_move				It refuses an HBase table that a foreign table names.
  *	by TRUNCATE or htable_drop_table

@@ -205,8 +205,19 @@ extern void htable_indexes_await_new_entries(void);
 /* Removes the old entries while the written rows are still locked, as far as HBase responds.  Raises no error. */
 extern void htable_indexes_remove_obsolete(void);
 
-/* Writes and checks the entries of an incomplete commit's rows.  `nets` has the unsent changes, or NULLs. */
-extern void htable_indexes_before_late_changes(HtableIndexSet *set, const rc_bytes *keys, rc_netrow **nets, int n);
+/* Rows of an incomplete commit in one HBase table. */
+typedef struct HtableLateRows
+{
+	HtableConnection *connection;
+	const char *table_name;
+	Oid			relid;			/* The foreign table through which they were changed; it may be gone. */
+	int			n;
+	const rc_bytes *keys;		/* In ascending order. */
+	rc_netrow **changes;		/* The unsent change of each locked row, or NULLs.  NULL if no row is locked. */
+} HtableLateRows;
+
+/* Writes the rows' entries.  Warns and returns false if one of their unique values is taken. */
+extern bool htable_index_late_rows(HtableLateRows rows);
 
 /* The HBase table of an index that the transaction has created or dropped. */
 typedef struct HtableIndexTable

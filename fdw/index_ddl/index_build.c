@@ -284,7 +284,6 @@ scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, build.userid));
 	bool		creates = index->id == NULL;
 	uint32		random;
-	int64		unsent;
 
 	check_table_can_have_index(connection, table, index);
 	if (!pg_strong_random(&random, sizeof(random)))
@@ -293,12 +292,7 @@ scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
 		index->id = MemoryContextStrdup(caller, htable_index_id(table, index, random));
 	build.set = htable_index_set_open(connection, table, list_make1(index));
 	build.pending = htable_pending_find(table->serverid, table->table_name);
-	if ((unsent = htable_redo_before_write(table->table_name, (rc_bytes) {0})) != 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot build an index while commit %lld is incomplete", (long long) unsent),
-				 errdetail("The index would lack the rows of that commit."),
-				 errhint("First run htable_commit_finish() or htable_commit_forget().")));
+	htable_redo_before_write(table->table_name, (rc_bytes) {0});
 	/* The second scan of CONCURRENTLY follows a commit, so the budget would leave an invalid index behind. */
 	sort_entries(&build, creates ? 0 : HTABLE_SKIP_ROW_BUDGET);
 	if (creates)

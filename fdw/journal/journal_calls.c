@@ -484,9 +484,52 @@ htable_commit_rows(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
+/* Returns false, so that htable_attempt rolls back, and releases the locks. */
+static bool
+lock_and_index_rows(void *arg)
+{
+	const HtableLateRows *rows = arg;
+
+	/* A running build may have passed these rows. */
+	LockRelationOid(rows->relid, RowExclusiveLock);
+	(void) htable_index_late_rows(*rows);
+	htable_refuse_if_indexes_in_doubt(htable_session_server(rows->connection), rows->table_name);
+	return false;
+}
+
+/*
+ * Neither writers nor index builds wait for an inherited entry, so its own index entries do not suffice.  Only HBase
+ * knows which of its old cells are still visible, and so the rows are indexed after they have been written.  A failure
+ * is only a warning, since a restored definition may name an index that the original server has dropped.
+ */
+static void
+index_inherited_rows(HtableConnection *connection, const rc_journal_item *item, const rc_redo_space *space)
+{
+	HtableLateRows rows = {connection, pnstrdup((const char *) item->table.data, item->table.len)};
+	StringInfo	keys = makeStringInfo();
+	rc_action	action;
+	ErrorData  *error;
+
+	for (rc_bytes rest = item->change; rc_redo_next_action(&rest, space, &action); rows.n++)
+	{
+		appendBinaryStringInfo(keys, (const char *) &action.row, sizeof(rc_bytes));
+		rows.relid = (Oid) action.tag;
+	}
+	rows.keys = (const rc_bytes *) keys->data;
+	if ((error = htable_attempt(lock_and_index_rows, &rows, true)) == NULL)
+		return;
+	ereport(WARNING,
+			(errmsg("the indexes of HBase table \"%s\" may lack rows of the commit", htable_host_text(rows.table_name)),
+			 errdetail_internal("%s", htable_redo_error_text(error)),
+			 errhint("Run REINDEX TABLE on its foreign table.")));
+	if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		ReThrowError(error);
+}
+
 Datum
 htable_commit_finish(PG_FUNCTION_ARGS)
 {
+	const HtableRedoEntry *redo;
 	HtableIncompleteCommit *kept;
 	List	   *rows;
 	ListCell   *lc;
@@ -494,10 +537,12 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	PreventCommandIfReadOnly("htable_commit_finish()");
 	htable_refuse_if_read_only("htable_commit_finish()");
 	InitMaterializedSRF(fcinfo, 0);
-	if (find_redo_entry(PG_GETARG_INT64(0), "finish") != NULL)
+	if ((redo = find_redo_entry(PG_GETARG_INT64(0), "finish")) != NULL)
 	{
 		HtableRedoReplay replay = {PG_GETARG_INT64(0), superuser()};
 
+		if (htable_redo_shared() != NULL && htable_redo_is_inherited(&redo->head))
+			replay.after_item = index_inherited_rows;
 		htable_redo_replay(&replay);
 		if (replay.error != NULL)
 			ReThrowError(replay.error);

@@ -325,54 +325,28 @@ lock_rows_and_check_conditions(HtableApply *apply, List *rows)
 	htable_apply_check_conditions(apply, rows);
 }
 
-typedef struct IndexRepair
-{
-	const HtableApply *apply;
-	List	   *rows;
-	Oid			relid;
-} IndexRepair;
-
-/* A row that is not missing may have arrived after other writers had looked it or its unique values up. */
-static bool
-write_index_entries(void *arg)
-{
-	const IndexRepair *repair = arg;
-	HtableIndexSet *indexes = htable_index_set_of_table(repair->apply->connection, repair->relid);
-	List	   *missing = without_superseded_key_updates(select_unwritten_rows(repair->rows), repair->rows);
-	int			n = list_length(repair->rows);
-	rc_bytes   *keys = palloc_array(rc_bytes, n);
-	rc_netrow **nets = palloc0_array(rc_netrow *, n);
-
-	for (int i = 0, j = 0; i < n; i++)
-	{
-		keys[i] = ((HtableRowChange *) list_nth(repair->rows, i))->key;
-		if (j < list_length(missing) && list_nth(missing, j) == list_nth(repair->rows, i))
-			nets[i] = &((HtableRowChange *) list_nth(missing, j++))->net;
-	}
-	if (indexes != NULL)
-		htable_indexes_before_late_changes(indexes, keys, nets, n);
-	return true;
-}
-
-/* A duplicate in a unique index gives a WARNING, and the table's missing rows count as superseded while it exists. */
+/*
+ * A row that is not missing may have arrived after other writers had looked it or its unique values up.  While a unique
+ * index has a duplicate, the table's missing rows count as superseded.
+ */
 static void
 prepare_indexes_for_rows(const HtableApply *apply, List *rows)
 {
 	Oid			relid = ((HtableRowChange *) linitial(rows))->relid;
-	ErrorData  *error;
+	List	   *missing = without_superseded_key_updates(select_unwritten_rows(rows), rows);
+	int			n = list_length(rows);
+	rc_bytes   *keys = palloc_array(rc_bytes, n);
+	rc_netrow **changes = palloc0_array(rc_netrow *, n);
 	ListCell   *lc;
 
-	if (!htable_has_own_indexes(relid, apply->table_name))
-		relid = htable_table_with_other_index(apply->connection, apply->table_name, InvalidOid);
-	if (!OidIsValid(relid) ||
-		(error = htable_attempt(write_index_entries, &(IndexRepair) {apply, rows, relid}, true)) == NULL)
-		return;
-	if (error->sqlerrcode == ERRCODE_UNIQUE_VIOLATION)
+	for (int i = 0, j = 0; i < n; i++)
 	{
-		error->elevel = WARNING;
-		error->hint = "A later transaction has taken the value. Change its row, and finish the commit if it remains.";
+		keys[i] = ((HtableRowChange *) list_nth(rows, i))->key;
+		if (j < list_length(missing) && list_nth(missing, j) == list_nth(rows, i))
+			changes[i] = &((HtableRowChange *) list_nth(missing, j++))->net;
 	}
-	ThrowErrorData(error);
+	if (htable_index_late_rows((HtableLateRows) {apply->connection, apply->table_name, relid, n, keys, changes}))
+		return;
 	foreach(lc, select_unwritten_rows(rows))
 		((HtableJournalRow *) lfirst(lc))->outcome = RC_JOURNAL_SUPERSEDED;
 }

@@ -158,6 +158,7 @@ extern HtableRedoFailures htable_redo_failures(int64 id);
 #define HTABLE_REDO_SEARCH_LOCK		1
 #define HTABLE_REDO_CLEANUP_LOCK	2
 extern bool htable_redo_lock(int64 id, bool waits);
+extern bool htable_redo_holds_lock(int64 id);
 extern void htable_redo_unlock(int64 id);
 
 /* ---- redo_table.c ---- */
@@ -285,6 +286,9 @@ typedef struct HtableRedoReplay
 	rc_bytes	needed;			/* The HBase table that a statement waits for; may be empty. */
 	List	   *unavailable;	/* Tables that have failed in this replay or earlier ones, and are not tried again. */
 	ErrorData  *error;			/* Output: why rows are still unwritten, or NULL. */
+
+	/* Called for each item that may have been written, before it counts as sent; may be NULL. */
+	void		(*after_item) (HtableConnection *connection, const rc_journal_item *item, const rc_redo_space *space);
 } HtableRedoReplay;
 
 /* Sends as much as possible of an entry of this database. */
@@ -307,11 +311,8 @@ extern void htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_rea
  */
 extern void htable_redo_before_read(const rc_read *read);
 
-/*
- * Likewise before a write without a read, of one row or, with an empty key, of the whole table.  Returns the ID of an
- * inherited entry whose rows are still missing, or 0.
- */
-extern int64 htable_redo_before_write(const char *table_name, rc_bytes key);
+/* Likewise before a write without a read, of one row or, with an empty key, of the whole table. */
+extern void htable_redo_before_write(const char *table_name, rc_bytes key);
 
 /* ---- redo_presence.c ---- */
 

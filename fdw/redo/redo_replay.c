@@ -80,6 +80,19 @@ earlier_failure(const HtableRedoReplay *replay, rc_bytes table)
 	return NULL;
 }
 
+/* The callback's messages must not get the hint of replay_error_context, which is the innermost context. */
+static void
+call_after_item(const HtableRedoReplay *replay, HtableConnection *connection, const rc_journal_item *item,
+				const rc_redo_space *space)
+{
+	ErrorContextCallback *context = error_context_stack;
+
+	error_context_stack = context->previous;
+	if (replay->after_item != NULL)
+		replay->after_item(connection, item, space);
+	error_context_stack = context;
+}
+
 /* Returns NULL if the item's rows are written.  A failure that concerns the whole table is kept in `context`. */
 static TableFailure *
 replay_item(HtableRedoReplay *replay, HtableRedoSender *sender, const rc_journal_item *item, MemoryContext context)
@@ -95,7 +108,10 @@ replay_item(HtableRedoReplay *replay, HtableRedoSender *sender, const rc_journal
 	if ((connection = connect_for_item(item, item->user, false, &sender->error)) == NULL)
 		connection = connect_for_item(item, GetUserId(), replay->as_caller, &sender->error);
 	if (connection != NULL && sender->error.status == RC_OK)
+	{
 		outcome = htable_redo_send(sender, connection, table_name, item);
+		call_after_item(replay, connection, item, &sender->space);
+	}
 	else if (htable_redo_postpone(sender, item))
 		outcome = connection != NULL ? HTABLE_REDO_STOPPED : HTABLE_REDO_REFUSED;
 	if (outcome == HTABLE_REDO_SENT)

@@ -307,6 +307,14 @@ htable_redo_lock(int64 id, bool waits)
 	return LockAcquire(&tag, ExclusiveLock, false, !waits) != LOCKACQUIRE_NOT_AVAIL;
 }
 
+bool
+htable_redo_holds_lock(int64 id)
+{
+	LOCKTAG		tag = lock_tag(id);
+
+	return compat_lock_is_held(&tag, ExclusiveLock);
+}
+
 void
 htable_redo_unlock(int64 id)
 {

@@ -142,7 +142,8 @@ htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read)
 
 	if (!slot->is_abandoned)
 		wait_for_sender(id);
-	if (!is_needed(slot, id, read))
+	/* The sender of an entry reads its rows to repair their indexes. */
+	if (!is_needed(slot, id, read) || htable_redo_holds_lock(id))
 		return;
 	if (!SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database)))
 		htable_redo_free_slot(id);
@@ -162,17 +163,15 @@ htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read)
 	}
 }
 
-/* Returns the ID of an inherited entry whose rows the read lacks, or 0. */
-static int64
+static void
 await_commits(const rc_read *read, bool awaits_all)
 {
 	HtableRedoShared *shared;
-	int64		inherited = 0;
 
 	if (RecoveryInProgress())
 		wait_for_primary(read);
 	if (RecoveryInProgress() || (shared = htable_redo_shared()) == NULL)
-		return 0;
+		return;
 	htable_redo_search(true);
 	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
 	{
@@ -182,26 +181,21 @@ await_commits(const rc_read *read, bool awaits_all)
 		if (id != 0 && (slot->is_abandoned || slot->has_local_changes || awaits_all) &&
 			htable_redo_slot_overlaps(slot, read) &&
 			(slot->is_abandoned || !TransactionIdIsInProgress((TransactionId) id)))
-		{
 			htable_redo_await(slot, id, read);
-			if (htable_redo_slot_is_inherited(slot))
-				inherited = id;
-		}
 	}
-	return inherited;
 }
 
 void
 htable_redo_before_read(const rc_read *read)
 {
 	/* The workers of mirrors find a COMMIT's keys in their outbox, which is a local table. */
-	(void) await_commits(read, MyBackendType == B_BG_WORKER && !IsParallelWorker());
+	await_commits(read, MyBackendType == B_BG_WORKER && !IsParallelWorker());
 }
 
-int64
+void
 htable_redo_before_write(const char *table_name, rc_bytes key)
 {
-	return await_commits(&(rc_read) {
+	await_commits(&(rc_read) {
 		.table = htable_text_bytes(table_name),.ranges = &(rc_range) {key, key, true, true},.nranges = 1
 	}, key.len == 0);
 }

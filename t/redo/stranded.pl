@@ -115,15 +115,19 @@ for my $name (sort keys %copies)
 	my $since_start = $copy->logged =~ s/.*starting PostgreSQL//sr;
 	is(scalar(() = $since_start =~ /not sent, because the data directory/g), 3, '... and logs each once');
 }
-is(state_of($pg->db, 'CREATE INDEX ON credit (note)'), '55000', 'a copy builds no index that would lack the rows');
+like(messages_of($pg->db, 'DELETE FROM credit; COMMIT; CREATE UNIQUE INDEX ON credit (note); REINDEX TABLE credit'),
+	qr/^(?!.*ERROR).*may lack rows/s, 'an index build only warns, too');
 $pg->run($_) for 'BEGIN; DROP SERVER hbase CASCADE; ROLLBACK',
 	'BEGIN; SAVEPOINT s; DROP SERVER hbase CASCADE; ROLLBACK TO s; COMMIT';
 like(messages_of($pg->db, 'TABLE credit'), qr/may lack rows/, 'a read still warns after a DROP that is rolled back');
 like(messages_of($copies{'a base backup'}->db, 'DROP SERVER hbase CASCADE') . $u->stored,
 	qr/^(?!.*ERROR).*can no longer be finished.*debit$/s, 'a copy may drop its server, with a warning');
-$pg->run('SELECT htable_commit_finish((SELECT min(id) FROM htable_incomplete_commits))',
-	'SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
-is($pg->value("SELECT count(*) FROM credit WHERE k >= '$first'") . $u->entries, '10',
+my $finish = 'SELECT htable_commit_finish((SELECT min(id) FROM htable_incomplete_commits))';
+is(messages_of($pg->db, $finish), '', 'an inherited COMMIT is finished without a warning');
+is(state_of($pg->db, q{INSERT INTO credit VALUES ('new', 'cut here')}), '23505', '... and a newer index has its row');
+like(messages_of($pg->db, $finish), qr/^WARNING: +duplicate key/, '... or a warning reports the duplicate');
+$pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits', 'DROP INDEX credit_note_idx');
+is($pg->value("SELECT count(*) FROM credit WHERE k >= '$first'") . $u->entries, '20',
 	'an operator finishes or forgets them');
 
 $older->shell(q{chmod -R u+r data; echo "primary_conninfo = ''" >>data/postgresql.auto.conf}) or die "no chmod\n";
