@@ -210,8 +210,7 @@ on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtili
 	bool		sets_schema = IsA(plan->utilityStmt, AlterObjectSchemaStmt);
 
 	htable_budget_begin_statement(plan, sql);
-	if (IsA(plan->utilityStmt, DropdbStmt))
-		htable_redo_before_drop_database(((DropdbStmt *) plan->utilityStmt)->dbname);
+	htable_redo_before_utility(plan->utilityStmt);
 	if (command != NULL)
 	{
 		plan = copyObject(plan);

@@ -31,6 +31,9 @@ typedef struct StrandedEntry
 
 static dlist_head stranded_entries = DLIST_STATIC_INIT(stranded_entries);
 
+/* The statement is DROP USER MAPPING, so a lock on its server is from an earlier one, such as RENAME. */
+static bool drops_only_user_mapping = false;
+
 static void
 forget_stranded_entry(void *entry)
 {
@@ -159,15 +162,15 @@ htable_redo_before_drop(Oid class, Oid object)
 {
 	bool		drops_all = is_being_dropped(ExtensionRelationId, get_extension_oid("htable_fdw", true));
 
-	if (drops_all || class == UserMappingRelationId || class == ForeignServerRelationId)
+	if (drops_all || (class == UserMappingRelationId && !drops_only_user_mapping) || class == ForeignServerRelationId)
 		send_before_drop(MyDatabaseId, drops_all);
 	else if (class == RelationRelationId)
 		refuse_drop_of_redo_index(object);
 }
 
 /* This precedes the command's lock on the database, which would keep a worker from connecting. */
-void
-htable_redo_before_drop_database(const char *name)
+static void
+send_before_drop_database(const char *name)
 {
 	Oid			database = get_database_oid(name, true);
 	LOCKTAG		commits = htable_redo_database_lock(database);
@@ -181,4 +184,12 @@ htable_redo_before_drop_database(const char *name)
 		ereport(WARNING,
 				(errmsg("could not search database \"%s\" for incomplete commits", name),
 				 errdetail("If it has any, HBase will not get their rows.")));
+}
+
+void
+htable_redo_before_utility(const Node *stmt)
+{
+	drops_only_user_mapping = IsA(stmt, DropUserMappingStmt);
+	if (IsA(stmt, DropdbStmt))
+		send_before_drop_database(((const DropdbStmt *) stmt)->dbname);
 }

@@ -29,6 +29,8 @@ for my $drop ('SERVER hbase CASCADE', 'EXTENSION htable_fdw CASCADE', 'SCHEMA pu
 	$u->transfer($db);
 	$t->make_server($db, 'unused');
 	is(state_of($db, 'DROP SERVER unused CASCADE'), '', 'a DROP that strands nothing succeeds');
+	is(state_of($db, 'BEGIN; ALTER SERVER hbase RENAME TO renamed; CREATE USER MAPPING FOR pg_monitor SERVER renamed;'
+		. ' DROP USER MAPPING FOR pg_monitor SERVER renamed; ROLLBACK'), '', '... also after a RENAME of the server');
 	$db = $pg->db if $drop =~ /DATABASE/;
 	like(messages_of($db, "DROP $drop") . $db->state, qr/out of range.*htable_commit_forget\(\d+\).*"doomed".*55006$/s,
 		"DROP $drop fails with the reason and the remedy");
@@ -125,7 +127,8 @@ like(messages_of($copies{'a base backup'}->db, 'DROP SERVER hbase CASCADE') . $u
 my $finish = 'SELECT htable_commit_finish((SELECT min(id) FROM htable_incomplete_commits))';
 is(messages_of($pg->db, $finish), '', 'an inherited COMMIT is finished without a warning');
 is(state_of($pg->db, q{INSERT INTO credit VALUES ('new', 'cut here')}), '23505', '... and a newer index has its row');
-like(messages_of($pg->db, $finish), qr/^WARNING: +duplicate key/, '... or a warning reports the duplicate');
+like(messages_of($pg->db, $finish), qr/^WARNING: +duplicate key.*Change its row/s,
+	'... or a warning reports the duplicate');
 $pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits', 'DROP INDEX credit_note_idx');
 is($pg->value("SELECT count(*) FROM credit WHERE k >= '$first'") . $u->entries, '20',
 	'an operator finishes or forgets them');
