@@ -15,6 +15,7 @@
 #include "fmgr.h"
 #include "foreign/fdwapi.h"
 #include "foreign/foreign.h"
+#include "lib/ilist.h"
 #include "lib/stringinfo.h"
 #include "nodes/pathnodes.h"
 #include "nodes/pg_list.h"
@@ -165,6 +166,16 @@ extern void htable_memory_free(void *ctx, void *ptr);
  * be during an abort, so the function must not raise an error.  Registering raises one if memory runs out.
  */
 extern void htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, void *arg);
+
+/* Puts a node at the head of a list, which it leaves when the context is reset or deleted. */
+extern void htable_link_until_reset(MemoryContext context, dlist_head *list, dlist_node *node);
+
+/*
+ * A registry attaches state to a struct of PostgreSQL that has no field for it, until a context is reset or deleted.
+ * htable_registry_find returns the owner's newest state, or NULL.
+ */
+extern void htable_registry_add(MemoryContext context, dlist_head *registry, const void *owner, void *state);
+extern void *htable_registry_find(dlist_head *registry, const void *owner);
 
 /* Copies bytes into a bytea Datum in the current memory context. */
 extern Datum htable_bytes_datum(rc_bytes bytes);

@@ -40,6 +40,50 @@ htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, v
 	MemoryContextRegisterResetCallback(context, callback);
 }
 
+static void
+unlink_node(void *node)
+{
+	dlist_delete(node);
+}
+
+void
+htable_link_until_reset(MemoryContext context, dlist_head *list, dlist_node *node)
+{
+	htable_at_reset(context, unlink_node, node);
+	dlist_push_head(list, node);
+}
+
+typedef struct RegistryEntry
+{
+	dlist_node	node;
+	const void *owner;
+	void	   *state;
+} RegistryEntry;
+
+void
+htable_registry_add(MemoryContext context, dlist_head *registry, const void *owner, void *state)
+{
+	RegistryEntry *entry = MemoryContextAlloc(context, sizeof(RegistryEntry));
+
+	*entry = (RegistryEntry) {.owner = owner,.state = state};
+	htable_link_until_reset(context, registry, &entry->node);
+}
+
+void *
+htable_registry_find(dlist_head *registry, const void *owner)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, registry)
+	{
+		const RegistryEntry *entry = dlist_container(RegistryEntry, node, iter.cur);
+
+		if (entry->owner == owner)
+			return entry->state;
+	}
+	return NULL;
+}
+
 Datum
 htable_bytes_datum(rc_bytes bytes)
 {

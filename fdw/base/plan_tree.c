@@ -12,30 +12,13 @@
 #include "nodes/nodeFuncs.h"
 #include "utils/ruleutils.h"
 
-/* The top node of a statement, for as long as its EState lives. */
-typedef struct PlanRoot
-{
-	dlist_node	link;
-	PlanState  *node;
-	MemoryContextCallback at_end;
-} PlanRoot;
-
+/* Registry of each EState's top node. */
 static dlist_head roots = DLIST_STATIC_INIT(roots);
-
-static void
-unregister_plan_root(void *root)
-{
-	dlist_delete(&((PlanRoot *) root)->link);
-}
 
 void
 htable_register_plan_root(PlanState *node)
 {
-	PlanRoot   *root = MemoryContextAlloc(node->state->es_query_cxt, sizeof(PlanRoot));
-
-	*root = (PlanRoot) {.node = node,.at_end = {unregister_plan_root, root}};
-	MemoryContextRegisterResetCallback(node->state->es_query_cxt, &root->at_end);
-	dlist_push_head(&roots, &root->link);
+	htable_registry_add(node->state->es_query_cxt, &roots, node->state, node);
 }
 
 /* Tree walker.  *lineage starts with the wanted node; if that node is in this tree, appends its ancestors. */
@@ -54,15 +37,10 @@ List *
 htable_plan_node_and_ancestors(const PlanState *node)
 {
 	List	   *lineage = list_make1(unconstify(PlanState *, node));
-	dlist_iter	iter;
+	PlanState  *root = htable_registry_find(&roots, node->state);
 
-	dlist_foreach(iter, &roots)
-	{
-		PlanState  *root = dlist_container(PlanRoot, link, iter.cur)->node;
-
-		if (root->state == node->state && collect_ancestors_walker(root, &lineage))
-			break;
-	}
+	if (root != NULL)
+		(void) collect_ancestors_walker(root, &lineage);
 	return lineage;
 }
 

@@ -26,17 +26,11 @@ typedef struct Account
 	int64		rows;
 } Account;
 
-/* The count of a query that has returned only some of its rows, for as long as its EState lives. */
-typedef struct SuspendedQuery
-{
-	dlist_node	link;
-	const EState *estate;
-	int64		rows;
-} SuspendedQuery;
-
 int			htable_examined_rows_limit = -1;
 
 static Account *account = NULL;
+
+/* Registry of the count (int64) of each EState that has returned only some of its rows. */
 static dlist_head suspended_queries = DLIST_STATIC_INIT(suspended_queries);
 static bool has_taken_initial_value = false;
 
@@ -153,48 +147,27 @@ htable_budget_begin_statement(const PlannedStmt *plan, const char *sql)
 	(void) update_account(-update_account(0, 0), 0);
 }
 
-static SuspendedQuery *
-find_suspended_query(const EState *estate)
-{
-	dlist_iter	iter;
-
-	dlist_foreach(iter, &suspended_queries)
-	{
-		if (dlist_container(SuspendedQuery, link, iter.cur)->estate == estate)
-			return dlist_container(SuspendedQuery, link, iter.cur);
-	}
-	return NULL;
-}
-
-static void
-forget_suspended_query(void *query)
-{
-	dlist_delete(&((SuspendedQuery *) query)->link);
-}
-
 int64
 htable_budget_resume_query(const EState *estate)
 {
-	const SuspendedQuery *query = find_suspended_query(estate);
+	const int64 *count = htable_registry_find(&suspended_queries, estate);
 
-	return account != NULL ? update_account(0, query != NULL ? query->rows : 0) : 0;
+	return account != NULL ? update_account(0, count != NULL ? *count : 0) : 0;
 }
 
 void
 htable_budget_suspend_query(const EState *estate, int64 rows_before)
 {
 	int64		rows = account != NULL ? update_account(0, 0) - rows_before : 0;
-	SuspendedQuery *query;
+	int64	   *count;
 
 	if (rows <= 0)
 		return;
-	query = find_suspended_query(estate);
-	if (query == NULL)
+	count = htable_registry_find(&suspended_queries, estate);
+	if (count == NULL)
 	{
-		query = MemoryContextAllocZero(estate->es_query_cxt, sizeof(SuspendedQuery));
-		query->estate = estate;
-		htable_at_reset(estate->es_query_cxt, forget_suspended_query, query);
-		dlist_push_head(&suspended_queries, &query->link);
+		count = MemoryContextAllocZero(estate->es_query_cxt, sizeof(int64));
+		htable_registry_add(estate->es_query_cxt, &suspended_queries, estate, count);
 	}
-	query->rows += rows;
+	*count += rows;
 }

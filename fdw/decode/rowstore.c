@@ -99,16 +99,13 @@ make_store(MemoryContext owner, Index rti)
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableRowStore *store = palloc0(sizeof(HtableRowStore));
-	MemoryContextCallback *callback = palloc0(sizeof(MemoryContextCallback));
 
 	store->owner = owner;
 	store->rti = rti;
 	store->context = context;
 	store->begun = -1;
 	store->log = htable_temp_open(CurrentResourceOwner, HTABLE_TEMP_WORK_MEM);
-	callback->func = forget_store;
-	callback->arg = store;
-	MemoryContextRegisterResetCallback(context, callback);
+	htable_at_reset(context, forget_store, store);
 	store->next = stores[rti % CHAINS];
 	stores[rti % CHAINS] = store;
 	MemoryContextSwitchTo(caller);

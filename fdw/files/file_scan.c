@@ -47,32 +47,13 @@ typedef struct FileScan
 	uint64		counters[NUM_COUNTERS];
 } FileScan;
 
-/* List entry for a running scan that catches invalid values by subtransactions (before PostgreSQL 17). */
-typedef struct ErrorCatchingScanEntry
-{
-	dlist_node	node;
-	const EState *estate;
-} ErrorCatchingScanEntry;
-
+/* Registry of each EState's scans that catch invalid values by subtransactions (before PostgreSQL 17). */
 static dlist_head tolerant_scans = DLIST_STATIC_INIT(tolerant_scans);
-
-static void
-unregister_tolerant_scan(void *arg)
-{
-	dlist_delete(&((ErrorCatchingScanEntry *) arg)->node);
-}
 
 bool
 htable_files_forbid_workers(const EState *estate)
 {
-	dlist_iter	iter;
-
-	dlist_foreach(iter, &tolerant_scans)
-	{
-		if (dlist_container(ErrorCatchingScanEntry, node, iter.cur)->estate == estate)
-			return true;
-	}
-	return false;
+	return htable_registry_find(&tolerant_scans, estate) != NULL;
 }
 
 void
@@ -88,13 +69,7 @@ htable_begin_file_scan(ForeignScanState *node, int eflags)
 	scan->table->sample->statement = node->ss.ps.state;
 	htable_file_set_needed_columns(scan->table, linitial(private), lsecond(private));
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && scan->table->tolerates)
-	{
-		ErrorCatchingScanEntry *tolerant = MemoryContextAlloc(scan->context, sizeof(ErrorCatchingScanEntry));
-
-		*tolerant = (ErrorCatchingScanEntry) {.estate = node->ss.ps.state};
-		htable_at_reset(scan->context, unregister_tolerant_scan, tolerant);
-		dlist_push_head(&tolerant_scans, &tolerant->node);
-	}
+		htable_registry_add(scan->context, &tolerant_scans, node->ss.ps.state, scan);
 }
 
 static void

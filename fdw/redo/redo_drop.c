@@ -35,12 +35,6 @@ static dlist_head stranded_entries = DLIST_STATIC_INIT(stranded_entries);
 static bool drops_only_user_mapping = false;
 
 static void
-forget_stranded_entry(void *entry)
-{
-	dlist_delete(&((StrandedEntry *) entry)->link);
-}
-
-static void
 strand_entry(int64 id)
 {
 	StrandedEntry *entry;
@@ -56,8 +50,7 @@ strand_entry(int64 id)
 			 errdetail("It is older than this copy of the data directory, and has not been sent from here.")));
 	entry = MemoryContextAlloc(CurTransactionContext, sizeof(StrandedEntry));
 	entry->id = id;
-	htable_at_reset(CurTransactionContext, forget_stranded_entry, entry);
-	dlist_push_head(&stranded_entries, &entry->link);
+	htable_link_until_reset(CurTransactionContext, &stranded_entries, &entry->link);
 }
 
 void

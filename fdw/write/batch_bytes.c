@@ -17,24 +17,20 @@
 /* State of one ModifyTable. */
 typedef struct BatchBytes
 {
-	dlist_node	node;
-	PlanState  *subplan;
 	ExecProcNodeMtd next_row;	/* The subplan's own function. */
 	Size		bytes;			/* Size of the variable-length values since the batches were last ended. */
 } BatchBytes;
 
-/* The running statements, the innermost first. */
+/* Registry of each wrapped subplan's BatchBytes. */
 static dlist_head statements = DLIST_STATIC_INIT(statements);
 
 static TupleTableSlot *
 next_measured_row(PlanState *subplan)
 {
-	BatchBytes *batch = dlist_head_element(BatchBytes, node, &statements);
+	BatchBytes *batch = htable_registry_find(&statements, subplan);
 	TupleTableSlot *slot;
 	ListCell   *lc;
 
-	while (batch->subplan != subplan)
-		batch = dlist_container(BatchBytes, node, dlist_next_node(&statements, &batch->node));
 	slot = batch->next_row(subplan);
 	if (TupIsNull(slot))
 		return slot;
@@ -58,12 +54,6 @@ next_measured_row(PlanState *subplan)
 	return slot;
 }
 
-static void
-forget_statement(void *batch)
-{
-	dlist_delete(&((BatchBytes *) batch)->node);
-}
-
 void
 htable_batch_bytes_begin(PlanState *subplan)
 {
@@ -73,9 +63,8 @@ htable_batch_bytes_begin(PlanState *subplan)
 	if (subplan->ExecProcNodeReal == next_measured_row)
 		return;
 	batch = MemoryContextAlloc(context, sizeof(BatchBytes));
-	*batch = (BatchBytes) {.subplan = subplan,.next_row = subplan->ExecProcNodeReal};
-	htable_at_reset(context, forget_statement, batch);
-	dlist_push_head(&statements, &batch->node);
+	*batch = (BatchBytes) {.next_row = subplan->ExecProcNodeReal};
+	htable_registry_add(context, &statements, subplan, batch);
 	ExecSetExecProcNode(subplan, next_measured_row);
 }
 

@@ -36,7 +36,6 @@ typedef struct Candidate
 /* State of one ModifyTable. */
 typedef struct CurrentRows
 {
-	dlist_node	node;
 	ModifyTableState *state;
 	ExecProcNodeMtd next_row;	/* The subplan's own function. */
 	bool		has_ended;		/* The subplan has no more rows. */
@@ -47,7 +46,7 @@ typedef struct CurrentRows
 	TupleTableSlot *slot;		/* Returns the rows of a batch. */
 } CurrentRows;
 
-/* The running statements, the innermost first. */
+/* Registry of each wrapped subplan's CurrentRows. */
 static dlist_head statements = DLIST_STATIC_INIT(statements);
 
 /* ---- the subplan's rows ---- */
@@ -262,12 +261,10 @@ lock_and_recheck(CurrentRows *rows, Candidate *row, TupleTableSlot *slot)
 static TupleTableSlot *
 next_current_row(PlanState *subplan)
 {
-	CurrentRows *rows = dlist_head_element(CurrentRows, node, &statements);
+	CurrentRows *rows = htable_registry_find(&statements, subplan);
 	TupleTableSlot *slot;
 	MemoryContext caller;
 
-	while (outerPlanState(rows->state) != subplan)
-		rows = dlist_container(CurrentRows, node, dlist_next_node(&statements, &rows->node));
 	caller = MemoryContextSwitchTo(rows->context);
 	do
 	{
@@ -295,12 +292,6 @@ next_current_row(PlanState *subplan)
 
 /* ---- begin and end ---- */
 
-static void
-forget_statement(void *rows)
-{
-	dlist_delete(&((CurrentRows *) rows)->node);
-}
-
 void
 htable_current_rows_begin(ModifyTableState *state, HtableModify *modify, int place, bool may_run_ahead)
 {
@@ -322,7 +313,6 @@ htable_current_rows_begin(ModifyTableState *state, HtableModify *modify, int pla
 	/* A partition that its foreign-data wrapper modifies directly passes its RETURNING rows outside the slot. */
 	rows->max_batch_rows = may_run_ahead && bms_is_empty(plan->fdwDirectModifyPlans) ? MAX_BATCH_ROWS : 1;
 	rows->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw current rows", ALLOCSET_DEFAULT_SIZES);
-	htable_at_reset(modify->estate->es_query_cxt, forget_statement, rows);
-	dlist_push_head(&statements, &rows->node);
+	htable_registry_add(modify->estate->es_query_cxt, &statements, subplan, rows);
 	ExecSetExecProcNode(subplan, next_current_row);
 }
