@@ -372,7 +372,7 @@ htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *ta
 	{
 		*apply = MemoryContextAlloc(owner, sizeof(HtableApply));
 		**apply = (HtableApply) {
-			policy, sender, htable_sender_connection(sender), table_name, durability, owner,
+			policy, sender, htable_sender_connection(sender), table_name, owner,
 			htable_sender_phoenix(sender),
 			.window_listener = {*apply,.applied = on_batch_row_applied,.refused = on_batch_row_refused,
 								.lost = on_batch_row_response_lost,

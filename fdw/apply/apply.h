@@ -161,7 +161,6 @@ typedef struct HtableApply
 	HtableSender *sender;
 	HtableConnection *connection;
 	const char *table_name;
-	rc_durability durability;
 	MemoryContext context;
 	HtableIndexWrites *phoenix;	/* The sender's state for Phoenix's indexes. */
 	HtableIndexSet *indexes;	/* The own indexes that COMMIT maintains, or NULL. */

@@ -40,7 +40,7 @@ htable_change_compares_column(const rc_netrow *net, rc_bytes family, rc_bytes qu
 	rc_net_compared column = {family, qualifier};
 
 	return net != NULL && net->ncompared > 0 &&
-		bsearch(&column, net->compared, net->ncompared, sizeof(column), htable_compared_compare) != NULL;
+		bsearch(&column, net->compared, net->ncompared, sizeof(column), htable_column_order) != NULL;
 }
 
 static bool

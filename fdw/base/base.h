@@ -62,6 +62,16 @@ htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, 
 	return cmp != 0 ? cmp : htable_bytes_compare(qualifier, other_qualifier);
 }
 
+/* qsort and bsearch comparator for structs that begin with a family and a qualifier, as rc_column does. */
+static inline int
+htable_column_order(const void *a, const void *b)
+{
+	const rc_bytes *x = a;
+	const rc_bytes *y = b;
+
+	return htable_name_compare(x[0], x[1], y[0], y[1]);
+}
+
 /*
  * Binary search in an array of n structs that is sorted by an rc_bytes field.  Returns the number of elements less
  * than the key, or with or_equal the number not greater than the key.
@@ -88,6 +98,16 @@ htable_count_elements_below_key(const void *array, int n, Size size, Size offset
 	return low;
 }
 
+static inline size_t
+htable_common_prefix_length(rc_bytes a, rc_bytes b)
+{
+	size_t		i = 0;
+
+	while (i < Min(a.len, b.len) && a.data[i] == b.data[i])
+		i++;
+	return i;
+}
+
 /* Copies bytes into the current memory context.  The copy's data is not NULL, even if it is empty. */
 static inline rc_bytes
 htable_bytes_copy(rc_bytes bytes)
@@ -108,7 +128,7 @@ htable_text_bytes(const char *text)
 
 /* Returns an rc_bytes that points to `len` bytes.  Nothing is copied. */
 static inline rc_bytes
-htable_bytes_view(const char *data, Size len)
+htable_bytes_view(const void *data, Size len)
 {
 	return (rc_bytes) {(const uint8_t *) data, len};
 }

@@ -8,7 +8,6 @@
  */
 #include "base.h"
 
-#include "lib/ilist.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/ruleutils.h"
 

@@ -12,7 +12,6 @@
 
 #include "access/parallel.h"
 #include "access/xact.h"
-#include "lib/ilist.h"
 #include "miscadmin.h"
 #include "storage/proc.h"
 #include "storage/spin.h"

@@ -58,15 +58,6 @@ compare_by_row_column_and_time(const void *x, const void *y)
 	return cmp != 0 ? cmp : (a->timestamp < b->timestamp) - (a->timestamp > b->timestamp);
 }
 
-static int
-compare_family_and_qualifier(const void *x, const void *y)
-{
-	const rc_column *a = x;
-	const rc_column *b = y;
-
-	return htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
-}
-
 /*
  * Compares a row read from HBase with the batch, and marks its key range for writing again where needed. A loaded cell
  * that is missing is no error: a delete marker or newer versions hide it, as they would after an upsert.
@@ -133,8 +124,8 @@ read_and_verify_cells(VerifyBatch *batch, const ExpectedCell *cells, int n)
 		read.time_from = Min(read.time_from, any_time ? 0 : (int64) cells[i].cell.timestamp);
 		read.time_to = Max(read.time_to, any_time ? PG_INT64_MAX : (int64) cells[i].cell.timestamp + 1);
 	}
-	qsort(columns, n, sizeof(rc_column), compare_family_and_qualifier);
-	read.ncolumns = qunique(columns, n, sizeof(rc_column), compare_family_and_qualifier);
+	qsort(columns, n, sizeof(rc_column), htable_column_order);
+	read.ncolumns = qunique(columns, n, sizeof(rc_column), htable_column_order);
 	if (read.ncolumns * read.nranges > (size_t) n * MAX_GET_COLUMNS_PER_EXPECTED_CELL)
 		read.ncolumns = 0;
 	htable_session_set_deadline(staging->connection);

@@ -179,10 +179,5 @@ static const HtableCodecKind kinds[] = {
 const HtableCodecKind *
 htable_binary_kind(Oid typid)
 {
-	for (int i = 0; i < lengthof(kinds); i++)
-	{
-		if (kinds[i].typid == typid)
-			return &kinds[i];
-	}
-	return NULL;
+	return htable_find_kind(kinds, lengthof(kinds), typid);
 }

@@ -247,17 +247,6 @@ static const HtableCodecKind bool_kind =
 {BOOLOID, htable_decode_bool_byte, encode_bool, false, HTABLE_KEY_BOOL, 1};
 
 static const HtableCodecKind *
-string_kind(Oid typid)
-{
-	for (int i = 0; i < lengthof(strings); i++)
-	{
-		if (strings[i].typid == typid)
-			return &strings[i];
-	}
-	return NULL;
-}
-
-static const HtableCodecKind *
 text_kind(Oid typid)
 {
 	switch (typid)
@@ -279,7 +268,7 @@ text_kind(Oid typid)
 		case BYTEAOID:
 			return &bytea_kind;
 		default:
-			return string_kind(typid);
+			return htable_find_kind(strings, lengthof(strings), typid);
 	}
 }
 
@@ -310,6 +299,6 @@ htable_hive_binary_kind(Oid typid)
 		case BYTEAOID:
 			return htable_binary_kind(typid);
 		default:
-			return string_kind(typid);
+			return htable_find_kind(strings, lengthof(strings), typid);
 	}
 }

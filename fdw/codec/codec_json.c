@@ -228,12 +228,7 @@ scalar_kind(Oid typid)
 {
 	if (typid == DATEOID)
 		return &date_kind;
-	for (int i = 0; i < lengthof(kinds); i++)
-	{
-		if (kinds[i].typid == typid)
-			return &kinds[i];
-	}
-	return NULL;
+	return htable_find_kind(kinds, lengthof(kinds), typid);
 }
 
 const HtableCodecKind *

@@ -77,6 +77,18 @@ typedef struct HtableCodecState
 		appendBinaryStringInfo(out, (char *) buf, sizeof(buf)); \
 	}
 
+/* Returns the one of n kinds that stores this type, or NULL. */
+static inline const HtableCodecKind *
+htable_find_kind(const HtableCodecKind *kinds, int n, Oid typid)
+{
+	for (int i = 0; i < n; i++)
+	{
+		if (kinds[i].typid == typid)
+			return &kinds[i];
+	}
+	return NULL;
+}
+
 /* These return the functions with which an encoding stores a base type, or NULL if it does not support the type. */
 extern const HtableCodecKind *htable_text_kind(Oid typid);
 extern const HtableCodecKind *htable_binary_kind(Oid typid);

@@ -456,10 +456,7 @@ static const HtableCodecKind other_kind =
 const HtableCodecKind *
 htable_text_kind(Oid typid)
 {
-	for (int i = 0; i < lengthof(kinds); i++)
-	{
-		if (kinds[i].typid == typid)
-			return &kinds[i];
-	}
-	return &other_kind;
+	const HtableCodecKind *kind = htable_find_kind(kinds, lengthof(kinds), typid);
+
+	return kind != NULL ? kind : &other_kind;
 }

@@ -5,28 +5,19 @@
  */
 #include "target.h"
 
-static int
-compare_cells_by_column_name(const void *a, const void *b)
-{
-	const HtableTargetCell *x = a;
-	const HtableTargetCell *y = b;
-
-	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
-}
-
 /* Sorts the target's cells, and merges the entries of columns that are mapped to the same cell. */
 static void
 merge_duplicate_cells(HtableTargetRel *target)
 {
 	int			kept = 0;
 
-	qsort(target->cells, target->ncells, sizeof(HtableTargetCell), compare_cells_by_column_name);
+	qsort(target->cells, target->ncells, sizeof(HtableTargetCell), htable_column_order);
 	for (int i = 0; i < target->ncells; i++)
 	{
 		HtableTargetCell *cell = &target->cells[i];
 		HtableTargetCell *last = kept > 0 ? &target->cells[kept - 1] : NULL;
 
-		if (last != NULL && compare_cells_by_column_name(last, cell) == 0)
+		if (last != NULL && htable_column_order(last, cell) == 0)
 		{
 			last->compared = last->compared || cell->compared;
 			last->written = last->written || cell->written;

@@ -304,19 +304,6 @@ infer_type_of_csv_field(FileImport *import, rc_bytes field)
 		TEXTOID : infer_type_of_string(import, field);
 }
 
-static bool
-has_table_option(const FileImport *import, const char *option)
-{
-	ListCell   *lc;
-
-	foreach(lc, import->options->of_table)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, option) == 0)
-			return true;
-	}
-	return false;
-}
-
 /*
  * Checks a CSV file's first record for signs that the option "delimiter" or "header" is wrong.  The imported columns
  * would match the misread file, so later scans could not tell.
@@ -338,14 +325,14 @@ check_csv_delimiter_and_header(FileImport *import, const HtableFileReadState *re
 	for (int i = 0; i < Min(read->ntexts, MaxHeapAttributeNumber) && read->names != NULL; i++)
 	{
 		if (fields[i].len > 0 && infer_type_of_csv_field(import, fields[i]) != TEXTOID &&
-			!has_table_option(import, "header"))
+			htable_option_given(import->options->of_table, "header") == NULL)
 			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 							  "Set the option header 'off', or skip_lines for a title, "
 							  "or header 'on' if this is a name.",
 							  psprintf("header of file \"%s\" has the value \"%s\"",
 									   path, htable_excerpt_for_message(fields[i])));
 		if ((htable_notation_of_text(fields[i]) & ~(HTABLE_NOTATION_TEXT | HTABLE_NOTATION_YEAR_FIRST)) &&
-			!has_table_option(import, "header"))
+			htable_option_given(import->options->of_table, "header") == NULL)
 			htable_announce_csv_guess(read, HTABLE_GUESS_HEADER, "The header has a number or a date.",
 									  "Set the option header 'off' if the line is a record, and otherwise 'on'.");
 		for (int j = 0; j < i && fields[i].len > 0; j++)

@@ -232,7 +232,7 @@ find_known_cells(const HtableIndex *index, const rc_netrow *net, rc_bytes *cells
 		const rc_net_cell *written = rc_net_find_cell(net, column->family, column->qualifier);
 		const rc_net_compared *read = written != NULL || net->ncompared == 0 ? NULL :
 			bsearch(&((rc_net_compared) {column->family, column->qualifier}), net->compared, net->ncompared,
-					sizeof(rc_net_compared), htable_compared_compare);
+					sizeof(rc_net_compared), htable_column_order);
 
 		if (written == NULL && read == NULL && column->kind != HTABLE_COLUMN_KEY)
 			return false;

@@ -27,26 +27,6 @@ extern const rc_host htable_arena;
 /* Raises an internal error unless a regionclient function that was given htable_arena has succeeded. */
 extern void htable_arena_raise_if_failed(bool succeeded);
 
-/* qsort comparator: orders rc_net_compared by family and qualifier. */
-static inline int
-htable_compared_compare(const void *a, const void *b)
-{
-	const rc_net_compared *x = a;
-	const rc_net_compared *y = b;
-
-	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
-}
-
-/* qsort and bsearch comparator: orders rc_net_cell by family and qualifier. */
-static inline int
-htable_compare_cells_by_column(const void *a, const void *b)
-{
-	const rc_net_cell *x = a;
-	const rc_net_cell *y = b;
-
-	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
-}
-
 /* Returns the column families that a foreign table declares. */
 static inline rc_net_families
 htable_declared_families(const HtableMapping *mapping)

@@ -153,17 +153,6 @@ value_of(HtableKeySpace *space, HtableBytes key, size_t from)
 	return value;
 }
 
-static size_t
-common_head(HtableKeySpan span)
-{
-	size_t		n = Min(span.lower.len, span.upper.len);
-	size_t		i = 0;
-
-	while (i < n && span.lower.data[i] == span.upper.data[i])
-		i++;
-	return i;
-}
-
 static bool
 begins_with(HtableBytes key, HtableBytes with, size_t len)
 {
@@ -181,7 +170,7 @@ ends_of(HtableKeySpace *space, HtableKeySpan span, size_t from, double *lower, d
 double
 htable_keyspace_part(HtableKeySpace *space, HtableKeySpan span, HtableBytes key)
 {
-	size_t		from = common_head(span);
+	size_t		from = htable_common_prefix_length(span.lower, span.upper);
 	double		lower;
 	double		upper;
 	double		value;
@@ -202,7 +191,7 @@ htable_keyspace_part(HtableKeySpace *space, HtableKeySpan span, HtableBytes key)
 void
 htable_keyspace_key(HtableKeySpace *space, HtableKeySpan span, double part, StringInfo key)
 {
-	size_t		from = common_head(span);
+	size_t		from = htable_common_prefix_length(span.lower, span.upper);
 	size_t		len = Min(Max(span.lower.len, span.upper.len), HTABLE_KEYSPACE_DEPTH);
 	double		lower;
 	double		upper;

@@ -37,14 +37,6 @@ typedef struct IntegerBound
 	int			beyond;			/* -1 / +1: below / above every int64 */
 } IntegerBound;
 
-static HtableBytes
-bytes_of(const void *data, Size len)
-{
-	HtableBytes b = {(const uint8_t *) data, len};
-
-	return b;
-}
-
 static IntegerBound
 integer_bound(int64 value)
 {
@@ -351,7 +343,7 @@ htable_pushdown_bytes(const HtableColumn *key, Datum value)
 
 	initStringInfo(&buf);
 	key->codec->encode_bound(key->codec, value, &buf);
-	return bytes_of(buf.data, buf.len);
+	return htable_bytes_view(buf.data, buf.len);
 }
 
 /* ---- numbers and moments that sort as their bytes do ---- */
@@ -368,7 +360,7 @@ ordered_bytes(const HtableColumn *key, const uint8_t *data, Size len)
 	memcpy(copy, data, len);
 	if (key->codec->descending)
 		rc_ordered_flip(copy, len);
-	return bytes_of(copy, len);
+	return htable_bytes_view(copy, len);
 }
 
 /* Keys between two values, both inclusive. */
@@ -582,13 +574,13 @@ static HtableRangeSet *
 bool_ranges(HtableCompare op, bool value)
 {
 	static const uint8_t bytes[] = {0x00, 0x01, 0xFF};
-	HtableBytes first = bytes_of(&bytes[1], 1);
-	HtableBytes last = bytes_of(&bytes[2], 1);
+	HtableBytes first = htable_bytes_view(&bytes[1], 1);
+	HtableBytes last = htable_bytes_view(&bytes[2], 1);
 	List	   *sets = NIL;
 
 	if (op == HTABLE_EQ ? !value : (op == HTABLE_LE || (op == HTABLE_LT && value) ||
 									(op == HTABLE_GE && !value)))
-		sets = lappend(sets, htable_ranges_point(bytes_of(&bytes[0], 1)));
+		sets = lappend(sets, htable_ranges_point(htable_bytes_view(&bytes[0], 1)));
 	if (op == HTABLE_EQ ? value : (op == HTABLE_GE || (op == HTABLE_GT && !value) ||
 								   (op == HTABLE_LE && value)))
 		sets = lappend(sets, htable_ranges_between(&first, true, &last, true));
@@ -616,7 +608,7 @@ filled(HtableBytes b, size_t len, size_t width)
 
 	memcpy(data, b.data, len);
 	memset(data + len, ' ', width - len);
-	return bytes_of(data, width);
+	return htable_bytes_view(data, width);
 }
 
 /*
@@ -657,7 +649,7 @@ blank_ranges(const HtableColumn *column, HtableCompare op, Datum value)
 	else if (op == HTABLE_EQ)
 		set = b.len > width ? htable_ranges_none() : htable_ranges_point(last);
 	else if (op == HTABLE_GT || op == HTABLE_GE)
-		set = htable_ranges_compare(HTABLE_GE, bytes_of(b.data, len));
+		set = htable_ranges_compare(HTABLE_GE, htable_bytes_view(b.data, len));
 	else
 	{
 		for (size_t i = 0; i < len; i++)
@@ -698,7 +690,7 @@ htable_pushdown_compare(const HtableColumn *column, HtableCompare op, Datum valu
 		case HTABLE_KEY_BLANKS:
 			return blank_ranges(column, op, value);
 		case HTABLE_KEY_LEADING:
-			return htable_ranges_behind(bytes_of("", 0), htable_ranges_compare(op, htable_pushdown_bytes(column, value)), true);
+			return htable_ranges_behind(htable_bytes_view("", 0), htable_ranges_compare(op, htable_pushdown_bytes(column, value)), true);
 		case HTABLE_KEY_OPAQUE:
 			break;
 	}

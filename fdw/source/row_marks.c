@@ -319,13 +319,13 @@ collect_compared_columns(const RowLockStage *marks, const rc_row *row, int64 sin
 			}
 		}
 	}
-	qsort(columns, n, sizeof(rc_net_compared), htable_compared_compare);
+	qsort(columns, n, sizeof(rc_net_compared), htable_column_order);
 	for (size_t i = 0; i < n; i++)
 	{
 		const rc_cell *cell = rc_net_find_stored(row, columns[i].family, columns[i].qualifier);
 
 		CHECK_FOR_INTERRUPTS();
-		if (kept > 0 && htable_compared_compare(&columns[kept - 1], &columns[i]) == 0)
+		if (kept > 0 && htable_column_order(&columns[kept - 1], &columns[i]) == 0)
 			continue;
 		columns[kept] = columns[i];
 		columns[kept].since = since;

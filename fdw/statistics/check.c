@@ -195,20 +195,6 @@ distance_of(const HtableColumn *column, const rc_cell *cell)
 	return distance <= len / SIMILAR_RATIO ? distance : -1;
 }
 
-static bool
-is_declared(const HtableMapping *mapping, const rc_cell *cell)
-{
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		const HtableColumn *column = mapping->columns[i];
-
-		if (column != NULL && column->kind == HTABLE_COLUMN_CELL && rc_bytes_equal(column->qualifier, cell->qualifier) &&
-			rc_bytes_equal(column->family, cell->family))
-			return true;
-	}
-	return false;
-}
-
 static void
 note_if_similar(Check *check, int i, const rc_row *row, const char *name, const rc_cell *cell)
 {
@@ -262,7 +248,7 @@ find_undeclared(void *arg, size_t range, const rc_row *row)
 	{
 		CHECK_FOR_INTERRUPTS();
 		/* The families "L#..." hold Phoenix's local indexes. */
-		if (!is_declared(check->table->mapping, &row->cells[c]) &&
+		if (!htable_cell_is_declared(check->table->mapping, &row->cells[c]) &&
 			(row->cells[c].family.len < 2 || memcmp(row->cells[c].family.data, "L#", 2) != 0))
 			has_undeclared |= note_undeclared(check, row, &row->cells[c]);
 		is_shown = is_shown || htable_mapping_reads_family(check->table->mapping, row->cells[c].family);

@@ -231,29 +231,13 @@ htable_probe_bytes(const rc_row *row)
 	return bytes;
 }
 
-/* Does a column of the foreign table show the cell? */
-static bool
-is_shown(const HtableMapping *mapping, const rc_cell *cell)
-{
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		HtableColumn *column = mapping->columns[i];
-
-		if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
-			htable_bytes_compare(column->qualifier, cell->qualifier) == 0 &&
-			htable_bytes_compare(column->family, cell->family) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* Has a cell before the n-th, which is shown too, the same timestamp? */
 static bool
 is_same_version(const HtableMapping *mapping, const rc_row *row, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 	{
-		if (row->cells[i].timestamp == row->cells[n].timestamp && is_shown(mapping, &row->cells[i]))
+		if (row->cells[i].timestamp == row->cells[n].timestamp && htable_cell_is_declared(mapping, &row->cells[i]))
 			return true;
 	}
 	return false;
@@ -269,7 +253,7 @@ htable_probe_sql_rows(const HtableMapping *mapping, const rc_row *row)
 		const rc_cell *cell = &row->cells[i];
 
 		if (mapping->options->shape == HTABLE_SHAPE_VERSIONS)
-			rows += is_shown(mapping, cell) && !is_same_version(mapping, row, i);
+			rows += htable_cell_is_declared(mapping, cell) && !is_same_version(mapping, row, i);
 		else
 			rows += htable_mapping_reads_family(mapping, cell->family);
 	}

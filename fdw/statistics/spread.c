@@ -370,17 +370,6 @@ random_key(HtableSpread *spread, int i, bool beyond, HtableBytes *key)
 		htable_bytes_compare(*key, end) < 0;
 }
 
-static size_t
-same_head(HtableBytes a, HtableBytes b)
-{
-	size_t		n = Min(a.len, b.len);
-	size_t		i = 0;
-
-	while (i < n && a.data[i] == b.data[i])
-		i++;
-	return i;
-}
-
 /* Adds the ends of what begins like the rows of a segment; so many places there are then. */
 static int
 add_ladder(HtableSpread *spread, int i, HtablePlace *places, int n, int room)
@@ -391,8 +380,8 @@ add_ladder(HtableSpread *spread, int i, HtablePlace *places, int n, int room)
 
 	if (segment->n < spread->cluster)
 		return n;
-	for (len = same_head(segment->last, end) + 1;
-		 len <= same_head(segment->first, segment->last) && n < room; len++)
+	for (len = htable_common_prefix_length(segment->last, end) + 1;
+		 len <= htable_common_prefix_length(segment->first, segment->last) && n < room; len++)
 	{
 		places[n].segment = i;
 		if (behind_head(segment->last, len, &places[n].key) &&

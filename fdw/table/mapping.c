@@ -125,9 +125,9 @@ complete_keys(HtableMapping *mapping, const HtableTableOptions *table)
 			(mapping->keys[i + 1].cuts && mapping->keys[i + 1].may_be_empty);
 }
 
-/* The one column that shows a moment of this kind, in *place. */
+/* Stores in *place the only column of a kind that has this type, or milliseconds as a bigint. */
 static void
-set_moment(HtableMapping *mapping, HtableColumn **place, HtableColumn *column, const char *word)
+set_time_column(HtableMapping *mapping, HtableColumn **place, HtableColumn *column, const char *word, Oid type)
 {
 	if (*place != NULL)
 		ereport(ERROR,
@@ -135,32 +135,13 @@ set_moment(HtableMapping *mapping, HtableColumn **place, HtableColumn *column, c
 				 errmsg("only one column can be the \"%s\"", word),
 				 errdetail("Columns \"%s\" and \"%s\" of foreign table \"%s\" are.",
 						   (*place)->name, column->name, mapping->relname)));
-	if (column->typid != TIMESTAMPTZOID && column->typid != INT8OID)
+	if (column->typid != type && column->typid != INT8OID)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_DATA_TYPE),
-				 errmsg("\"%s\" column \"%s\" must be of type timestamp with time zone or bigint",
-						word, column->name),
+				 errmsg("\"%s\" column \"%s\" must be of type %s or bigint",
+						word, column->name, format_type_be(type)),
 				 errdetail("It is of type %s.", format_type_be(column->typid))));
 	*place = column;
-}
-
-/* How long written cells live; milliseconds where it is a number. */
-static void
-set_ttl(HtableMapping *mapping, HtableColumn *column)
-{
-	if (mapping->ttl != NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("only one column can be the \"%s\"", ":ttl"),
-				 errdetail("Columns \"%s\" and \"%s\" of foreign table \"%s\" are.",
-						   mapping->ttl->name, column->name, mapping->relname)));
-	if (column->typid != INTERVALOID && column->typid != INT8OID)
-		ereport(ERROR,
-				(errcode(ERRCODE_FDW_INVALID_DATA_TYPE),
-				 errmsg("\"%s\" column \"%s\" must be of type interval or bigint",
-						":ttl", column->name),
-				 errdetail("It is of type %s.", format_type_be(column->typid))));
-	mapping->ttl = column;
 }
 
 /* ---- maps ---- */
@@ -347,19 +328,19 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_att
 	if (options->column != NULL && strcmp(options->column, ":timestamp") == 0)
 	{
 		column->kind = HTABLE_COLUMN_TIMESTAMP;
-		set_moment(mapping, &mapping->timestamp, column, ":timestamp");
+		set_time_column(mapping, &mapping->timestamp, column, ":timestamp", TIMESTAMPTZOID);
 		return column;
 	}
 	if (options->column != NULL && strcmp(options->column, ":as_of") == 0)
 	{
 		column->kind = HTABLE_COLUMN_AS_OF;
-		set_moment(mapping, &mapping->as_of, column, ":as_of");
+		set_time_column(mapping, &mapping->as_of, column, ":as_of", TIMESTAMPTZOID);
 		return column;
 	}
 	if (options->column != NULL && strcmp(options->column, ":ttl") == 0)
 	{
 		column->kind = HTABLE_COLUMN_TTL;
-		set_ttl(mapping, column);
+		set_time_column(mapping, &mapping->ttl, column, ":ttl", INTERVALOID);
 		return column;
 	}
 	if (make_map(mapping, column, options))
@@ -570,6 +551,20 @@ htable_mapping_reads_family(const HtableMapping *mapping, rc_bytes family)
 			return true;
 	}
 	return mapping->nfamilies == 0;
+}
+
+bool
+htable_cell_is_declared(const HtableMapping *mapping, const rc_cell *cell)
+{
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
+			rc_bytes_equal(column->qualifier, cell->qualifier) && rc_bytes_equal(column->family, cell->family))
+			return true;
+	}
+	return false;
 }
 
 bool

@@ -191,6 +191,9 @@ htable_cell_is_marker(const HtableMapping *mapping, const rc_cell *cell)
 /* Does on_bad_value or on_bad_key tolerate cells or keys that cannot be decoded? */
 extern bool htable_mapping_lets_bad_pass(const HtableMapping *mapping);
 
+/* Does a column other than a map show the cell? */
+extern bool htable_cell_is_declared(const HtableMapping *mapping, const rc_cell *cell);
+
 /* Does the declaration guarantee that every existing row has this column's cell? */
 static inline bool
 htable_column_is_everywhere(const HtableColumn *column)

@@ -37,7 +37,7 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *exi
 			htable_encoder_removes(encoder, row, &existing[i]))
 			cells[n++] = (rc_net_cell) {existing[i].family, existing[i].qualifier, {NULL, 0}, removed_at, now, 0};
 	}
-	qsort(cells, n, sizeof(rc_net_cell), htable_compare_cells_by_column);
+	qsort(cells, n, sizeof(rc_net_cell), htable_column_order);
 	change->cells = cells;
 	change->ncells = n;
 }
@@ -84,7 +84,7 @@ htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker)
 			const rc_cell *put = &mutations[i].cells[j];
 			rc_net_cell look = {put->family, put->qualifier};
 			rc_net_cell *cell = bsearch(&look, cells, change->ncells, sizeof(rc_net_cell),
-										htable_compare_cells_by_column);
+										htable_column_order);
 
 			cell->timestamp = (int64) put->timestamp;
 			newest = Max(newest, cell->timestamp);

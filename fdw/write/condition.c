@@ -100,9 +100,9 @@ htable_rely_on_row(const HtableModify *modify, const HtableStoredRow *stored, bo
 	}
 	for (int i = 0; i < n; i++)
 		columns[i].since = stored->since;
-	qsort(columns, n, sizeof(HtableCompared), htable_compared_compare);
+	qsort(columns, n, sizeof(HtableCompared), htable_column_order);
 	change->compared = columns;
-	change->ncompared = qunique(columns, n, sizeof(HtableCompared), htable_compared_compare);
+	change->ncompared = qunique(columns, n, sizeof(HtableCompared), htable_column_order);
 	change->exists = &modify->change->families;
 	change->nexists = 1;
 }

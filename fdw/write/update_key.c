@@ -137,10 +137,10 @@ copy_unchanged_cells_to_new_row(const rc_row *old, rc_netrow *change)
 	{
 		rc_net_cell cell = {old->cells[i].family, old->cells[i].qualifier, old->cells[i].value, -1, now, 0};
 
-		if (bsearch(&cell, change->cells, change->ncells, sizeof(rc_net_cell), htable_compare_cells_by_column) == NULL)
+		if (bsearch(&cell, change->cells, change->ncells, sizeof(rc_net_cell), htable_column_order) == NULL)
 			cells[n++] = cell;
 	}
-	qsort(cells, n, sizeof(rc_net_cell), htable_compare_cells_by_column);
+	qsort(cells, n, sizeof(rc_net_cell), htable_column_order);
 	change->cells = cells;
 	change->ncells = n;
 }

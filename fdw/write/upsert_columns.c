@@ -291,8 +291,8 @@ htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, con
 			cell != NULL && !htable_codec_is_null(column->codec, cell->value))
 			htable_upsert_refuse_stored_value(modify, row, column);
 	}
-	qsort(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
-	assumed->ncompared = qunique(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
+	qsort(compared, assumed->ncompared, sizeof(HtableCompared), htable_column_order);
+	assumed->ncompared = qunique(compared, assumed->ncompared, sizeof(HtableCompared), htable_column_order);
 }
 
 /* As in ExecUpdateLockMode, a key column in SET takes the stronger lock, whatever value it is set to. */
