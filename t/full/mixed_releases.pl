@@ -14,7 +14,7 @@ use HTableGate;
 use HTableNode;
 use HTableTest qw(sqlstate_of);
 use HTableUnsent;
-use HTableUtils qw(state_of);
+use HTableUtils qw(plan_of state_of);
 use Test::More;
 
 plan skip_all => 'run it with ./sandbox test full/mixed_releases' unless $ENV{HTABLE_RELEASE_1_3};
@@ -175,6 +175,57 @@ for my $when (qw(before after))
 		$pg->run(q{SELECT htable_move_back('moved')}, 'DROP SERVER gated CASCADE',
 			'SELECT htable_drop_table(server_name, table_name, true) FROM htable_indexes');
 		is($pg->value('SELECT sum(n) FROM moved'), 60, 'the table moves back');
+	};
+}
+
+# Leaves a database of 1.6 with two moved tables, indexes, a mirror, and a COMMIT whose rows of "book" are unsent.
+sub leave_database_of_1_6
+{
+	my ($book, $loan) = @_;
+	begin_with('1.6', 'htable_fdw');
+	$t->htool("drop\t$book", "drop\t$loan");
+	$pg->run('CREATE TABLE book (id int PRIMARY KEY, isbn int UNIQUE, year int)',
+		'CREATE INDEX book_year ON book (year)',
+		'INSERT INTO book SELECT i, i, 1000 + i FROM generate_series(1, 5000) i',
+		'CREATE TABLE loan (id int PRIMARY KEY, book int UNIQUE)', 'CREATE TABLE audit (id int)',
+		"SELECT htable_move('book', 'hbase', '$book'), htable_move('loan', 'hbase', '$loan')",
+		"SELECT htable_mirror('book', 'book_here')");
+	$pg->follows('book', 'book_here') or die "the mirror of 1.6 does not follow\n";
+	$t->htool(join "\t", 'attribute', $book, HTableUnsent::TIMESTAMP_LIMIT, -10**9);
+	$pg->run('INSERT INTO book VALUES (0, 0, 7); UPDATE book SET year = 7 WHERE id = 1; INSERT INTO loan VALUES (1, 0);'
+		. ' INSERT INTO audit VALUES (1)');
+	$pg->value('SELECT count(*) FROM htable_incomplete_commits') == 1 or die "1.6 has left no unsent COMMIT\n";
+	$pg->stop;
+	return;
+}
+
+for my $when (qw(before after))
+{
+	subtest "a database of 1.6 works $when the update" => sub {
+		my ($book, $loan) = map { $t->table($_) } qw(book loan);
+		my $unsent = 'SELECT count(*) FROM htable_incomplete_commits';
+		my $by_year = 'SELECT array_agg(id ORDER BY id)::text FROM book WHERE year = 7';
+		leave_database_of_1_6($book, $loan);
+		install($current);
+		$pg->start;
+		updates_extension('first') if $when eq 'after';
+		is($pg->value($unsent), 1, 'the unsent COMMIT is listed');
+		$t->htool(join "\t", 'attribute', $book, HTableUnsent::TIMESTAMP_LIMIT, 10**9);
+		ok(HTableNode::eventually(sub { $pg->value($unsent) == 0 }), '... and sent');
+		is($pg->value('SELECT year FROM audit JOIN loan USING (id) JOIN book ON book.id = book'), 7, '... whole');
+		like(plan_of($pg->db, $by_year), qr/book_year/, 'queries use the index');
+		is($pg->value($by_year), '{0,1}', '... which has the rows of that COMMIT');
+		is(state_of($pg->db, "INSERT INTO book VALUES (-1, $_, 0)"), '23505', "unique value $_ is taken") for 0, 5000;
+		$pg->run('UPDATE book SET year = 7 WHERE isbn = 2; DELETE FROM book WHERE id = 1; DELETE FROM loan');
+		is($pg->value($by_year), '{0,2}', 'writes maintain the index');
+		ok($pg->follows('book', 'book_here'), 'the mirror follows');
+		$pg->run('REINDEX TABLE book');
+		updates_extension('last') if $when eq 'before';
+		is($pg->value($by_year), '{0,2}', 'the index can be rebuilt');
+		$pg->run(q{SELECT htable_mirror_end('book_here')}, q{SELECT htable_add_parent('loan')},
+			'INSERT INTO loan VALUES (2, 2)', q{SELECT htable_move_back('book')});
+		is($pg->value('SELECT year FROM loan JOIN book ON book.id = book'), 7, 'the tables get a parent, or move back');
+		$pg->run('DROP TABLE loan', 'SELECT htable_drop_table(server_name, table_name, true) FROM htable_indexes');
 	};
 }
 
