@@ -19,7 +19,7 @@ my $restoring = q{SET LOCAL check_function_bodies = off; SELECT set_config('sear
 
 $t->htool(map {"drop\t$_"} values %hbase);
 $_->do(q{SET client_min_messages = warning; LOAD 'htable_fdw'}) for $db, $other;
-$t->make_server($db, 'second', bootstrap => "$ENV{HTABLE_RS_ADDRESS},$ENV{HTABLE_MASTER_ADDRESS}");
+$t->make_server($db, 'second', HTableTest::other_address());
 $db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; GRANT USAGE ON FOREIGN SERVER hbase TO $_;"
 	. " CREATE USER MAPPING FOR $_ SERVER hbase") for $owner, $stranger;
 $db->do(<<"SQL");

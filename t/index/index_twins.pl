@@ -174,7 +174,7 @@ sub transaction
 
 $_->do('SET client_min_messages = warning') for $local, $foreign;
 $local->do('CREATE SCHEMA twin; CREATE SCHEMA twin_away; CREATE SCHEMA public_away; SET search_path = twin');
-$t->make_server($foreign, 'second', bootstrap => "$ENV{HTABLE_RS_ADDRESS},$ENV{HTABLE_MASTER_ADDRESS}");
+$t->make_server($foreign, 'second', HTableTest::other_address());
 for my $layout ('plain', 'salted', 'parent')
 {
 	my $name = $t->table($layout);

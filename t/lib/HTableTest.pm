@@ -82,6 +82,13 @@ sub make_server
 	_make_tables_exclusive($db) if $ENV{HTABLE_TEST_EXCLUSIVE};
 }
 
+# Returns server options that reach the sandbox's cluster under another address.  "bootstrap" needs HBase 2.3.
+sub other_address
+{
+	return release_is_before('2.3') ? (quorum => join ',', ($ENV{HTABLE_QUORUM}) x 3)
+		: (bootstrap => "$ENV{HTABLE_RS_ADDRESS},$ENV{HTABLE_MASTER_ADDRESS}");
+}
+
 sub _make_tables_exclusive
 {
 	my ($db) = @_;

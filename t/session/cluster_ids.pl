@@ -19,7 +19,7 @@ my $t = HTableTest->begin('cluster_ids', bare => 1);
 my $u = HTableUnsent->new($t);
 my $pg = $u->{pg};
 my $parent = '/' . $t->table('apart');
-my %servers = (bootstrapped => { bootstrap => "$ENV{HTABLE_RS_ADDRESS},$ENV{HTABLE_MASTER_ADDRESS}" },
+my %servers = (bootstrapped => { HTableTest::other_address() },
 	respelled => { quorum => "$ENV{HTABLE_QUORUM},$ENV{HTABLE_QUORUM}" }, apart => { znode_parent => $parent },
 	unreachable => { quorum => '127.0.0.1:' . HTableNode::free_port(), connect_timeout => '200ms' });
 
