@@ -66,7 +66,7 @@ sub large_transactions
 	my ($writes) = @_;
 	my ($safe, $exclusive) = map { min(@$_) . ' to ' . max(@$_) }
 		map { [ cells($writes, "$_ with the endpoint") ] } qw(transaction exclusive);
-	return "Large transactions take $safe times as long as Java's writes, which do not check for conflicts"
+	return "Large transactions take $safe times as long as our own plain Puts, which do not check for conflicts"
 		. " ($exclusive times on exclusive tables).\n";
 }
 
