@@ -638,7 +638,10 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 			htable_refuse_index(relid, "A unique index cannot be built concurrently.", "Leave CONCURRENTLY out.");
 	}
 	foreach(lc, indexes)
+	{
+		htable_notice_unshown_index(parent_over_table(relid), lfirst(lc));
 		htable_index_build(relid, lfirst(lc), command->concurrently);
+	}
 }
 
 static void
@@ -686,17 +689,25 @@ run_action(const HtableIndexCommand *command, const IndexAction *action)
 		htable_index_drop(action->relid, index->name, command->concurrently);
 }
 
+/* DROP INDEX CONCURRENTLY drops the parent's index first, so that it can be repeated after a failure at any step. */
+static bool
+runs_actions_last(const HtableIndexCommand *command)
+{
+	return command->concurrently && command->is_shown && command->rest != NULL;
+}
+
 Node *
 htable_index_command_begin(HtableIndexCommand *command)
 {
 	ListCell   *lc;
 
 	foreach(lc, command->actions)
-		run_action(command, lfirst(lc));
-	/* What is left of DROP INDEX CONCURRENTLY drops the parent's index. */
-	if (command->concurrently && command->is_shown && command->rest != NULL)
-		htable_lock_concurrently(parent_over_table(((IndexAction *) linitial(command->actions))->relid),
-								 AccessExclusiveLock);
+	{
+		if (runs_actions_last(command))
+			htable_lock_concurrently(parent_over_table(((IndexAction *) lfirst(lc))->relid), AccessExclusiveLock);
+		else
+			run_action(command, lfirst(lc));
+	}
 	return command->rest;
 }
 
@@ -705,6 +716,8 @@ htable_index_command_end(const HtableIndexCommand *command, const char *sql)
 {
 	ListCell   *lc;
 
+	if (runs_actions_last(command))
+		run_action(command, linitial(command->actions));
 	foreach(lc, command->builds)
 		create_index(command, lfirst(lc), sql);
 	/* The portal has forgotten its snapshot if the command has committed. */

@@ -40,6 +40,12 @@ extern bool htable_rename_index_if_taken(Oid relid, HtableIndexDefinition *index
 /* Returns the free name that PostgreSQL would choose, ending in `label`. */
 extern char *htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const char *label);
 
+/*
+ * Reports an index that a failed concurrent command has left off the parent, which may be InvalidOid.  REINDEX does not
+ * add it, since parsing its predicate could run the owner's code with the caller's privileges.
+ */
+extern void htable_notice_unshown_index(Oid parent, const HtableIndexDefinition *index);
+
 /* ---- index_build.c ---- */
 
 /* Raises 0A000.  `hint` may be NULL. */

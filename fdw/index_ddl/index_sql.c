@@ -303,3 +303,13 @@ htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const ch
 			return name;
 	}
 }
+
+void
+htable_notice_unshown_index(Oid parent, const HtableIndexDefinition *index)
+{
+	if (OidIsValid(parent) && !index->is_unique &&
+		!OidIsValid(get_relname_relid(index->name, get_rel_namespace(parent))))
+		ereport(NOTICE,
+				(errmsg("table \"%s\" does not show index \"%s\" to tools", get_rel_name(parent), index->name),
+				 errhint("CREATE INDEX ... ON ONLY shows it. The view htable_indexes has its definition.")));
+}

@@ -174,6 +174,27 @@ foreach my $sql ('CREATE INDEX CONCURRENTLY c ON book (title)', 'DROP INDEX CONC
 	$open->disconnect;
 }
 
+# A writer of the partition stops a concurrent command at another step than a writer of the parent.
+foreach my $held ('DELETE FROM stored WHERE false', 'LOCK ONLY book IN ROW EXCLUSIVE MODE')
+{
+	my $interrupted = sub {
+		my ($sql) = @_;
+		my $open = $t->connect;
+		$open->do("BEGIN; $held");
+		$db->do('SET lock_timeout = 500');
+		is(state_of($db, $sql), '55P03', "$held stops $sql");
+		$open->disconnect;
+		$db->do('RESET lock_timeout');
+	};
+	$interrupted->('CREATE INDEX CONCURRENTLY c ON book (title)');
+	like(messages_of($db, 'SET LOCAL client_min_messages = notice; REINDEX INDEX c'), qr/does not show.*ON ONLY/s,
+		'... and REINDEX says how to show the index');
+	$db->do('CREATE INDEX c ON ONLY book (title)');
+	$interrupted->('DROP INDEX CONCURRENTLY c');
+	is(state_of($db, 'DROP INDEX CONCURRENTLY c') . indexes(), 'book_isbn_key book_year / book_key book_year',
+		'... which can be repeated');
+}
+
 # ---- aggregates ----
 
 $db->do("SELECT htable_add_parent('$hbase{plain}'); SET plan_cache_mode = force_generic_plan;"
