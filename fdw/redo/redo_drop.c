@@ -21,6 +21,7 @@
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 /* An inherited entry that a DROP strands.  It leaves the list when the DROP's (sub)transaction ends. */
 typedef struct StrandedEntry
@@ -72,7 +73,7 @@ is_being_dropped(Oid class, Oid object)
 }
 
 static bool
-needs_dropped_server(int64 id)
+needs_server(int64 id, Oid server)
 {
 	Relation	table = htable_redo_open(AccessShareLock);
 	const HtableRedoEntry *entry = htable_redo_find(table, id);
@@ -84,8 +85,7 @@ needs_dropped_server(int64 id)
 		rc_bytes	items = htable_redo_read_piece(table, entry, entry->head.piece + 1 - left);
 
 		while (rc_journal_next_item(&items, &item))
-			needs |= is_being_dropped(ForeignServerRelationId, item.server) &&
-				htable_redo_keys_include(&entry->keys, item.table, htable_text_bytes(""));
+			needs |= item.server == server && htable_redo_keys_include(&entry->keys, item.table, htable_text_bytes(""));
 	}
 	if (table != NULL)
 		table_close(table, AccessShareLock);
@@ -102,10 +102,14 @@ await_whole_entry(void *id)
 	return true;
 }
 
-/* Sends a database's entries: all of them, or those that need a server that is being dropped. */
+/*
+ * Sends a database's entries: those that need the server or, with InvalidOid, all.  `strands` is false while only a
+ * user mapping is dropped.
+ */
 static void
-send_before_drop(Oid database, bool drops_all)
+send_before_drop(Oid database, Oid server, bool strands)
 {
+	bool		drops_all = !OidIsValid(server);
 	HtableRedoShared *shared = RecoveryInProgress() ? NULL : htable_redo_shared();
 
 	if (shared != NULL)
@@ -116,18 +120,19 @@ send_before_drop(Oid database, bool drops_all)
 		int64		id = htable_redo_slot_id(slot);
 		ErrorData  *error;
 
-		if (id == 0 || slot->database != database || !(drops_all || needs_dropped_server(id)))
+		if (id == 0 || slot->database != database || !(drops_all || needs_server(id, server)))
 			continue;
 		/* A DROP is one way to cut a copy off from production, so an inherited entry does not prevent it. */
 		if (htable_redo_slot_is_inherited(slot))
 		{
-			strand_entry(id);
+			if (strands)
+				strand_entry(id);
 			continue;
 		}
 		error = htable_attempt(await_whole_entry, &id, true);
 		if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 			ReThrowError(error);
-		if (error != NULL && (drops_all || needs_dropped_server(id)))
+		if (error != NULL && (drops_all || needs_server(id, server)))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_IN_USE),
 					 errmsg("cannot drop while commit %lld is not completely written to HBase", (long long) id),
@@ -153,10 +158,17 @@ refuse_drop_of_redo_index(Oid relid)
 void
 htable_redo_before_drop(Oid class, Oid object)
 {
-	bool		drops_all = is_being_dropped(ExtensionRelationId, get_extension_oid("htable_fdw", true));
+	if (is_being_dropped(ExtensionRelationId, get_extension_oid("htable_fdw", true)))
+		send_before_drop(MyDatabaseId, InvalidOid, true);
+	else if (class == ForeignServerRelationId)
+		send_before_drop(MyDatabaseId, object, true);
+	else if (class == UserMappingRelationId && !drops_only_user_mapping)
+	{
+		Oid			server = GetSysCacheOid1(USERMAPPINGOID, Anum_pg_user_mapping_umserver, ObjectIdGetDatum(object));
 
-	if (drops_all || (class == UserMappingRelationId && !drops_only_user_mapping) || class == ForeignServerRelationId)
-		send_before_drop(MyDatabaseId, drops_all);
+		if (is_being_dropped(ForeignServerRelationId, server))
+			send_before_drop(MyDatabaseId, server, false);
+	}
 	else if (class == RelationRelationId)
 		refuse_drop_of_redo_index(object);
 }
@@ -172,7 +184,7 @@ send_before_drop_database(const char *name)
 		RecoveryInProgress() || IsTransactionBlock() || htable_redo_shared() == NULL)
 		return;
 	(void) LockAcquire(&commits, ExclusiveLock, false, false);
-	send_before_drop(database, true);
+	send_before_drop(database, InvalidOid, true);
 	if (!htable_redo_shared()->all_searched && !htable_redo_is_searched(database))
 		ereport(WARNING,
 				(errmsg("could not search database \"%s\" for incomplete commits", name),

@@ -28,9 +28,10 @@ for my $drop ('SERVER hbase CASCADE', 'EXTENSION htable_fdw CASCADE', 'SCHEMA pu
 	$u->refuse(1);
 	$u->transfer($db);
 	$t->make_server($db, 'unused');
-	is(state_of($db, 'DROP SERVER unused CASCADE'), '', 'a DROP that strands nothing succeeds');
 	is(state_of($db, 'BEGIN; ALTER SERVER hbase RENAME TO renamed; CREATE USER MAPPING FOR pg_monitor SERVER renamed;'
-		. ' DROP USER MAPPING FOR pg_monitor SERVER renamed; ROLLBACK'), '', '... also after a RENAME of the server');
+		. ' DROP USER MAPPING FOR pg_monitor SERVER renamed; DROP SERVER unused CASCADE; ROLLBACK'), '',
+		'a RENAME of the server is not taken for its DROP');
+	is(state_of($db, 'DROP SERVER unused CASCADE'), '', 'a DROP that strands nothing succeeds');
 	$db = $pg->db if $drop =~ /DATABASE/;
 	like(messages_of($db, "DROP $drop") . $db->state, qr/out of range.*htable_commit_forget\(\d+\).*"doomed".*55006$/s,
 		"DROP $drop fails with the reason and the remedy");
