@@ -11,6 +11,7 @@
 
 #include "access/relation.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/index.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
@@ -312,9 +313,7 @@ parse_drop(HtableIndexCommand *command, DropStmt *stmt)
 		Oid			relid = table_of_index(command, name);
 
 		add_action(command, (IndexAction) {DROP, relid, name->relname,.missing_ok = stmt->missing_ok});
-		if (command->is_shown)
-			stmt->concurrent = false;
-		else if (OidIsValid(relid))
+		if (OidIsValid(relid) && (stmt->concurrent || !command->is_shown))
 			stmt->objects = foreach_delete_current(stmt->objects, lc);
 	}
 	command->rest = stmt->objects != NIL ? (Node *) stmt : NULL;
@@ -690,10 +689,15 @@ run_action(const HtableIndexCommand *command, const IndexAction *action)
 }
 
 /* DROP INDEX CONCURRENTLY drops the parent's index first, so that it can be repeated after a failure at any step. */
-static bool
-runs_actions_last(const HtableIndexCommand *command)
+static void
+drop_index_of_parent(const IndexAction *action)
 {
-	return command->concurrently && command->is_shown && command->rest != NULL;
+	Oid			parent = parent_over_table(action->relid);
+	ObjectAddress index;
+
+	htable_lock_concurrently(parent, AccessExclusiveLock);
+	ObjectAddressSet(index, RelationRelationId, get_relname_relid(action->name, get_rel_namespace(parent)));
+	performDeletion(&index, DROP_RESTRICT, 0);
 }
 
 Node *
@@ -701,13 +705,10 @@ htable_index_command_begin(HtableIndexCommand *command)
 {
 	ListCell   *lc;
 
+	if (command->concurrently && command->is_shown && ((IndexAction *) linitial(command->actions))->kind == DROP)
+		drop_index_of_parent(linitial(command->actions));
 	foreach(lc, command->actions)
-	{
-		if (runs_actions_last(command))
-			htable_lock_concurrently(parent_over_table(((IndexAction *) lfirst(lc))->relid), AccessExclusiveLock);
-		else
-			run_action(command, lfirst(lc));
-	}
+		run_action(command, lfirst(lc));
 	return command->rest;
 }
 
@@ -716,8 +717,6 @@ htable_index_command_end(const HtableIndexCommand *command, const char *sql)
 {
 	ListCell   *lc;
 
-	if (runs_actions_last(command))
-		run_action(command, linitial(command->actions));
 	foreach(lc, command->builds)
 		create_index(command, lfirst(lc), sql);
 	/* The portal has forgotten its snapshot if the command has committed. */
