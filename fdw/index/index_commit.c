@@ -200,7 +200,7 @@ write_entries_of_late_rows(void *arg)
 	return true;
 }
 
-bool
+ErrorData *
 htable_index_late_rows(HtableLateRows rows)
 {
 	ErrorData  *error;
@@ -208,14 +208,11 @@ htable_index_late_rows(HtableLateRows rows)
 	if (!htable_has_own_indexes(rows.relid, rows.table_name))
 		rows.relid = htable_table_with_other_index(rows.connection, rows.table_name, InvalidOid);
 	if (!OidIsValid(rows.relid) || (error = htable_attempt(write_entries_of_late_rows, &rows, true)) == NULL)
-		return true;
-	if (error->sqlerrcode == ERRCODE_UNIQUE_VIOLATION)
-	{
-		error->elevel = WARNING;
-		error->hint = "A later transaction has taken the value. Change its row, and finish the commit if it remains.";
-	}
-	ThrowErrorData(error);
-	return false;
+		return NULL;
+	if (error->sqlerrcode != ERRCODE_UNIQUE_VIOLATION)
+		ReThrowError(error);
+	error->elevel = WARNING;
+	return error;
 }
 
 /* ---- created and dropped indexes ---- */

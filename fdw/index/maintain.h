@@ -216,8 +216,8 @@ typedef struct HtableLateRows
 	rc_netrow **changes;		/* The unsent change of each locked row, or NULLs.  NULL if no row is locked. */
 } HtableLateRows;
 
-/* Writes the rows' entries.  Warns and returns false if one of their unique values is taken. */
-extern bool htable_index_late_rows(HtableLateRows rows);
+/* Writes the rows' entries.  Returns a WARNING for the first of their unique values that is taken, or NULL. */
+extern ErrorData *htable_index_late_rows(HtableLateRows rows);
 
 /* The HBase table of an index that the transaction has created or dropped. */
 typedef struct HtableIndexTable

@@ -484,15 +484,27 @@ htable_commit_rows(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
+typedef struct InheritedRows
+{
+	HtableLateRows rows;
+	bool		checks_uniqueness;	/* No later row of the commit can still give up a value. */
+} InheritedRows;
+
 /* Returns false, so that htable_attempt rolls back, and releases the locks. */
 static bool
 lock_and_index_rows(void *arg)
 {
-	const HtableLateRows *rows = arg;
+	const InheritedRows *inherited = arg;
+	const HtableLateRows *rows = &inherited->rows;
+	ErrorData  *taken;
 
 	/* A running build may have passed these rows. */
 	LockRelationOid(rows->relid, RowExclusiveLock);
-	(void) htable_index_late_rows(*rows);
+	if ((taken = htable_index_late_rows(*rows)) != NULL && inherited->checks_uniqueness)
+	{
+		taken->hint = "Change one of the rows. There may be more duplicates, so repeat REINDEX until it succeeds.";
+		ThrowErrorData(taken);
+	}
 	htable_refuse_if_indexes_in_doubt(htable_session_server(rows->connection), rows->table_name);
 	return false;
 }
@@ -503,7 +515,8 @@ lock_and_index_rows(void *arg)
  * is only a warning, since a restored definition may name an index that the original server has dropped.
  */
 static void
-index_inherited_rows(HtableConnection *connection, const rc_journal_item *item, const rc_redo_space *space)
+index_inherited_rows(HtableConnection *connection, const rc_journal_item *item, const rc_redo_space *space,
+					 bool is_last_pass)
 {
 	HtableLateRows rows = {connection, pnstrdup((const char *) item->table.data, item->table.len)};
 	StringInfo	keys = makeStringInfo();
@@ -516,7 +529,8 @@ index_inherited_rows(HtableConnection *connection, const rc_journal_item *item, 
 		rows.relid = (Oid) action.tag;
 	}
 	rows.keys = (const rc_bytes *) keys->data;
-	if ((error = htable_attempt(lock_and_index_rows, &rows, true)) == NULL)
+	error = htable_attempt(lock_and_index_rows, &(InheritedRows) {rows, is_last_pass}, true);
+	if (error == NULL || (!is_last_pass && error->sqlerrcode != ERRCODE_QUERY_CANCELED))
 		return;
 	ereport(WARNING,
 			(errmsg("the indexes of HBase table \"%s\" may lack rows of the commit", htable_host_text(rows.table_name)),

@@ -337,6 +337,7 @@ prepare_indexes_for_rows(const HtableApply *apply, List *rows)
 	int			n = list_length(rows);
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
 	rc_netrow **changes = palloc0_array(rc_netrow *, n);
+	ErrorData  *taken;
 	ListCell   *lc;
 
 	for (int i = 0, j = 0; i < n; i++)
@@ -345,8 +346,11 @@ prepare_indexes_for_rows(const HtableApply *apply, List *rows)
 		if (j < list_length(missing) && list_nth(missing, j) == list_nth(rows, i))
 			changes[i] = &((HtableRowChange *) list_nth(missing, j++))->net;
 	}
-	if (htable_index_late_rows((HtableLateRows) {apply->connection, apply->table_name, relid, n, keys, changes}))
+	taken = htable_index_late_rows((HtableLateRows) {apply->connection, apply->table_name, relid, n, keys, changes});
+	if (taken == NULL)
 		return;
+	taken->hint = "A later transaction has taken the value. Change its row, and finish the commit if it remains.";
+	ThrowErrorData(taken);
 	foreach(lc, select_unwritten_rows(rows))
 		((HtableJournalRow *) lfirst(lc))->outcome = RC_JOURNAL_SUPERSEDED;
 }

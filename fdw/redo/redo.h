@@ -287,8 +287,13 @@ typedef struct HtableRedoReplay
 	List	   *unavailable;	/* Tables that have failed in this replay or earlier ones, and are not tried again. */
 	ErrorData  *error;			/* Output: why rows are still unwritten, or NULL. */
 
-	/* Called for each item that may have been written, before it counts as sent; may be NULL. */
-	void		(*after_item) (HtableConnection *connection, const rc_journal_item *item, const rc_redo_space *space);
+	/*
+	 * Called for each item that may have been written, unless it is NULL.  The entry is then sent twice: the last pass
+	 * finds all rows in HBase, and only that pass records its progress.
+	 */
+	void		(*after_item) (HtableConnection *connection, const rc_journal_item *item, const rc_redo_space *space,
+							   bool is_last_pass);
+	bool		is_last_pass;
 } HtableRedoReplay;
 
 /* Sends as much as possible of an entry of this database. */

@@ -89,7 +89,7 @@ call_after_item(const HtableRedoReplay *replay, HtableConnection *connection, co
 
 	error_context_stack = context->previous;
 	if (replay->after_item != NULL)
-		replay->after_item(connection, item, space);
+		replay->after_item(connection, item, space, replay->is_last_pass);
 	error_context_stack = context;
 }
 
@@ -156,7 +156,7 @@ replay_pieces(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *e
 			if (reported == NULL || (failure != NULL && rc_bytes_equal(item.table, replay->needed)))
 				reported = failure;
 		} while (items.len > 0);
-		if (reported == NULL)
+		if (reported == NULL && replay->is_last_pass)
 			htable_redo_mark(htable_redo_prepare_mark(table, &entry->tid), left - 1, NULL);
 		MemoryContextReset(CurrentMemoryContext);
 	}
@@ -235,6 +235,10 @@ end_entry(HtableRedoReplay *replay, bool sends)
 	entry = htable_redo_find(table, replay->id);
 	is_unsent = entry != NULL && entry->head.unsent > 0;
 	replay->error = NULL;
+	replay->is_last_pass = false;
+	if (is_unsent && replay->after_item != NULL)
+		(void) replay_pieces(replay, table, entry, &(HtableRedoRest) {&entry->keys});
+	replay->is_last_pass = true;
 	if (is_unsent && sends)
 		send_rest(replay, table, entry);
 	else if (is_unsent)

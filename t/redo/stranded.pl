@@ -128,7 +128,7 @@ like(messages_of($copies{'a base backup'}->db, 'DROP SERVER hbase CASCADE') . $u
 my $finish = 'SELECT htable_commit_finish((SELECT min(id) FROM htable_incomplete_commits))';
 is(messages_of($pg->db, $finish), '', 'an inherited COMMIT is finished without a warning');
 is(state_of($pg->db, q{INSERT INTO credit VALUES ('new', 'cut here')}), '23505', '... and a newer index has its row');
-like(messages_of($pg->db, $finish), qr/^WARNING: +duplicate key.*Change its row/s,
+like(messages_of($pg->db, $finish), qr/^WARNING: +duplicate key.*repeat REINDEX/s,
 	'... or a warning reports the duplicate');
 $pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits', 'DROP INDEX credit_note_idx');
 is($pg->value("SELECT count(*) FROM credit WHERE k >= '$first'") . $u->entries, '20',
@@ -148,6 +148,20 @@ $pg->shell('chmod -R u+r data') or die "chmod has failed\n";
 $pg->start;
 $pg->session;
 ok(eventually(sub { $u->stored eq 'debit credit' }), 'a restored server finishes its own COMMITs, also after chmod');
+
+# The new rows come first in key order, and take the values that rows of a later batch give up.
+$pg->run('DELETE FROM credit', q{INSERT INTO credit VALUES ('z', '1')}, 'CREATE UNIQUE INDEX ON credit (note)');
+$u->refuse(1);
+messages_of($pg->db, q{UPDATE credit SET note = '0'; INSERT INTO credit SELECT i, i FROM generate_series(1, 10001) i});
+$pg->shell('rm -r saved') or die "the old backup was not removed\n";
+$pg->save;
+$pg->stop;
+$pg->set_back;
+$u->refuse(0);
+$pg->start;
+is(messages_of($pg->db, $finish) . $pg->value('SELECT count(DISTINCT note) FROM credit'), 10_002,
+	'a value that moves within an inherited COMMIT is no duplicate');
+$pg->run('DROP INDEX credit_note_idx');
 
 $_->finish for $older, values %copies;
 $t->finish;
