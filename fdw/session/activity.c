@@ -53,7 +53,6 @@ typedef enum ServerCounter
 	GET_MS,
 	WRITE_MS,
 	OTHER_MS,
-	ROWS_EXAMINED,				/* Its column comes after those of the last error. */
 	COUNTERS
 } ServerCounter;
 
@@ -78,6 +77,7 @@ typedef struct ServerStatsTable
 } ServerStatsTable;
 
 #define ACTIVITY_SIZE(n)		(offsetof(ServerStatsTable, stats) + sizeof(ServerStats) * (n))
+#define ROWS_EXAMINED_SIZE		(sizeof(pg_atomic_uint64) * MAX_SERVERS_IN_SHARED_STATS)
 
 /* A server whose statistics this session updates. */
 typedef struct SessionServerStats
@@ -89,6 +89,10 @@ typedef struct SessionServerStats
 /* The statistics of all servers; NULL before attaching, and once the session exits. */
 static ServerStatsTable *activity;
 static bool is_shared;
+
+/* One more counter for each entry.  It is kept apart, since sessions of releases up to 1.6 share the entries. */
+static pg_atomic_uint64 *rows_examined;
+
 static SessionServerStats known[MAX_SERVERS_IN_SHARED_STATS];
 static int	nknown;
 static uint16 slots[SERVER_HASH_TABLE_SLOTS];	/* Hash table: each slot is an index into `known` plus 1, or 0. */
@@ -124,6 +128,13 @@ init_shared_stats_table(void *new)
 	init_stats_table(new, MAX_SERVERS_IN_SHARED_STATS);
 }
 
+static void
+init_rows_examined(void *counters)
+{
+	for (int i = 0; i < MAX_SERVERS_IN_SHARED_STATS; i++)
+		pg_atomic_init_u64((pg_atomic_uint64 *) counters + i, 0);
+}
+
 /* Exit callback: subtracts this session's open connections from the statistics, and releases its entries. */
 static void
 release_stats_at_exit(int code, Datum arg)
@@ -151,13 +162,17 @@ htable_activity_attach(void)
 	if (activity != NULL || !htable_track_calls)
 		return;
 	if (IsUnderPostmaster)
-		found = compat_shared_segment("htable_fdw activity 3", ACTIVITY_SIZE(MAX_SERVERS_IN_SHARED_STATS),
+		rows_examined = compat_shared_segment("htable_fdw rows examined", ROWS_EXAMINED_SIZE, init_rows_examined);
+	if (IsUnderPostmaster && rows_examined != NULL)
+		found = compat_shared_segment("htable_fdw activity 2", ACTIVITY_SIZE(MAX_SERVERS_IN_SHARED_STATS),
 									  init_shared_stats_table);
 	is_shared = found != NULL;
 	if (!is_shared)
 	{
 		found = MemoryContextAlloc(TopMemoryContext, ACTIVITY_SIZE(MAX_SERVERS_IN_LOCAL_STATS));
 		init_stats_table(found, MAX_SERVERS_IN_LOCAL_STATS);
+		rows_examined = MemoryContextAlloc(TopMemoryContext, ROWS_EXAMINED_SIZE);
+		init_rows_examined(rows_examined);
 	}
 	compat_lwlock_attach(&found->lock, LWLOCK_TRANCHE_NAME);
 	if (!exit_hook_set)
@@ -201,6 +216,7 @@ find_or_assign_stats(Oid serverid, const rc_server_name *server)
 	if (oldest == NULL)
 		return NULL;
 	clear_stats(oldest);
+	pg_atomic_write_u64(&rows_examined[oldest - activity->stats], 0);
 	oldest->database = MyDatabaseId;
 	oldest->serverid = serverid;
 	oldest->server = *server;
@@ -345,7 +361,7 @@ htable_activity_count_rpc(Oid serverid, const rc_call_report *report)
 	{
 		add_to_counter(entry, CALLS, 1);
 		add_to_counter(entry, report->kind == RC_WAIT_WRITE ? ROWS_WRITTEN : ROWS_READ, report->rows);
-		add_to_counter(entry, ROWS_EXAMINED, report->examined);
+		pg_atomic_fetch_add_u64(&rows_examined[entry->stats - activity->stats], report->examined);
 		add_to_counter(entry, BYTES_SENT, report->sent);
 		add_to_counter(entry, BYTES_RECEIVED, report->received);
 		add_to_counter(entry, counter_for_wait_kind(report->kind), report->waited);
@@ -390,24 +406,24 @@ role_may_see_last_errors(void)
 }
 
 static void
-put_stats_row(ReturnSetInfo *rsinfo, const ServerStats *stats, const char *server_name)
+put_stats_row(ReturnSetInfo *rsinfo, const ServerStats *stats, uint64 examined, const char *server_name)
 {
-	Datum		values[3 + COUNTERS + 2];
-	bool		nulls[3 + COUNTERS + 2] = {false};
+	Datum		values[3 + COUNTERS + 3];
+	bool		nulls[3 + COUNTERS + 3] = {false};
 	int			n = 0;
 
 	values[n++] = CStringGetTextDatum(server_name);
 	values[n++] = CStringGetTextDatum(htable_host_text(stats->server.host));
 	values[n++] = Int32GetDatum(stats->server.port);
 	for (int i = 0; i < COUNTERS; i++)
-		values[i < ROWS_EXAMINED ? n++ : n + 2] =
-			Int64GetDatum((int64) pg_atomic_read_u64((pg_atomic_uint64 *) &stats->counters[i]));
+		values[n++] = Int64GetDatum((int64) pg_atomic_read_u64((pg_atomic_uint64 *) &stats->counters[i]));
 	nulls[n] = nulls[n + 1] = stats->error_at == 0 || !role_may_see_last_errors();
 	if (!nulls[n])
 	{
 		values[n] = CStringGetTextDatum(htable_host_text(stats->error));
 		values[n + 1] = TimestampTzGetDatum(stats->error_at);
 	}
+	values[n + 2] = Int64GetDatum((int64) examined);
 	tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
 }
 
@@ -437,7 +453,7 @@ htable_stat_servers(PG_FUNCTION_ARGS)
 			GetForeignServerExtended(copy[i].serverid, FSV_MISSING_OK);
 
 		if (server != NULL && compat_foreign_server_aclcheck(server->serverid, GetUserId(), ACL_USAGE) == ACLCHECK_OK)
-			put_stats_row(rsinfo, &copy[i], server->servername);
+			put_stats_row(rsinfo, &copy[i], pg_atomic_read_u64(&rows_examined[i]), server->servername);
 	}
 	return (Datum) 0;
 }
@@ -465,6 +481,7 @@ htable_stat_reset(PG_FUNCTION_ARGS)
 			continue;
 		for (int j = CONNECTIONS + 1; j < COUNTERS; j++)
 			pg_atomic_write_u64(&stats->counters[j], 0);
+		pg_atomic_write_u64(&rows_examined[i], 0);
 		stats->error_at = 0;
 	}
 	LWLockRelease(&activity->lock);

@@ -246,6 +246,8 @@ subtest 'unsent COMMITs of 1.6 are finished' => sub {
 	is(state_of($new, 'TABLE account') . state_of($old, 'TABLE account'), 'HV000HV000', 'both releases see an entry');
 	is(join('', map { $_->selectrow_array('SELECT count(id) FROM htable_incomplete_commits') } $old, $new),
 		'11', '... and list it');
+	is(state_of($old, "TABLE $_"), '', "the old session reads all of $_")
+		for qw(htable_incomplete_commits htable_stat_servers);
 	$limit->(1);
 	is($old->selectrow_array('SELECT count(*) FROM account'), 6, '... and the old session finishes it');
 	is(join('', map { state_of($_ % 2 ? $old : $new, "UPDATE account SET n = $_") } 1 .. 60), '',
@@ -356,8 +358,8 @@ subtest 'sessions of 1.3 share their row locks' => sub {
 
 	is($new->selectrow_array('SELECT sum(registry_reads) FROM htable_get_connections()'), 0,
 		"the cluster's location is shared");
-	is_deeply($old->selectall_arrayref('SELECT s::text FROM htable_stat_servers s'),
-		$new->selectall_arrayref('SELECT s::text FROM htable_stat_servers s'), 'so are the statistics');
+	my $statistics = q{SELECT to_jsonb(s) - 'rows_examined' FROM htable_stat_servers s};
+	is_deeply($old->selectall_arrayref($statistics), $new->selectall_arrayref($statistics), 'so are the statistics');
 	is(in_worker($old), '55000', "a new parallel worker refuses an old session's plan");
 	is(in_worker($new), '', "... and runs a new session's");
 
