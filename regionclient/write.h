@@ -145,6 +145,7 @@ typedef struct rc_result
 	uint64_t	joint_call;		/* Number of the endpoint's call that last carried the action, or 0. */
 	bool		was_wanted;		/* the action's want_result */
 	bool		too_old;		/* failed because an HBase 2 server lacks a required capability */
+	int			lost_attempts;	/* number of earlier attempts that the server may have processed */
 } rc_result;
 
 typedef enum rc_durability		/* values as on the wire */

@@ -8,6 +8,7 @@
 
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "optimizer/optimizer.h"
 #include "utils/memutils.h"
 
 /* ---- begin and end ---- */
@@ -194,6 +195,25 @@ store_returning_row(HtableScan *scan, const HtableDirectKey *key, TupleTableSlot
 }
 
 static void
+check_values_of_resent_increments(const ResultRelInfo *relinfo, const HtableDirect *direct)
+{
+	Bitmapset  *returned = NULL;
+	int			level = 0;
+
+	for (int i = 0; i < direct->nkeys; i++)
+		level = Max(level, direct->keys[i].doubt_level);
+	if (level == 0)
+		return;
+	pull_varattnos((Node *) relinfo->ri_returningList, relinfo->ri_RangeTableIndex, &returned);
+	if (bms_is_member(direct->column->attnum - FirstLowInvalidHeapAttributeNumber, returned) ||
+		bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, returned))
+		ereport(level,
+				(errcode(level == ERROR ? ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN : ERRCODE_WARNING),
+				 errmsg("the value of column \"%s\" in RETURNING may be that of another update", direct->column->name),
+				 errdetail("HBase has applied each increment once, but its response was lost.")));
+}
+
+static void
 count_updated_rows(ForeignScanState *node, HtableDirect *direct)
 {
 	int64		n = 0;
@@ -227,6 +247,8 @@ htableIterateDirectModify(ForeignScanState *node)
 		MemoryContextSwitchTo(caller);
 		if (returning == NULL)
 			count_updated_rows(node, direct);
+		else
+			check_values_of_resent_increments(node->resultRelInfo, direct);
 	}
 	while (direct->next < direct->nkeys)
 	{

@@ -29,6 +29,7 @@ typedef struct HtableIncrement
 	uint8_t		amount_bytes[8];
 	rc_cell		cell;			/* of the Increment */
 	rc_mutation mutation;
+	int64		sent_at;		/* time before the first Increment was sent, in ms */
 } HtableIncrement;
 
 /* ---- outcomes ---- */
@@ -41,6 +42,20 @@ read_number(const HtableCodec *codec, rc_bytes bytes, int64 *number)
 		: rc_binary_get_int64(bytes, number);
 }
 
+/*
+ * HBase answers a resent Increment by a Get at the read point of the previous attempt (HRegion.MutationBatchOperation).
+ * From the third attempt on, that includes the changes of others.  The second finds an older cell if a flush has
+ * dropped its own, which shows only if that cell is clearly older than the Increment.
+ */
+static int
+doubt_level_of_resent_value(const HtableIncrement *increment, const rc_result *result)
+{
+	int64		earliest = increment->sent_at - RC_MAX_CLOCK_SKEW_MS;
+	bool		is_old = result->ncells == 1 && (int64) result->cells[0].timestamp < earliest;
+
+	return result->lost_attempts > 1 || is_old ? ERROR : WARNING;
+}
+
 static void
 key_applied(void *ctx, uint64 number, const rc_result *result)
 {
@@ -48,6 +63,7 @@ key_applied(void *ctx, uint64 number, const rc_result *result)
 	HtableDirectKey *key = &direct->keys[number];
 
 	key->state = HTABLE_KEY_DONE;
+	key->doubt_level = result->lost_attempts > 0 ? doubt_level_of_resent_value(ctx, result) : 0;
 	key->isnull = result->ncells != 1 || !read_number(direct->column->codec, result->cells[0].value, &key->number);
 }
 
@@ -201,6 +217,7 @@ make_increment(HtableDirect *direct, rc_action *action)
 		.timestamp = RC_TIMESTAMP_LATEST
 	};
 	increment->mutation = (rc_mutation) {RC_INCREMENT, &increment->cell, 1, 0};
+	increment->sent_at = htable_instant_now();
 	action->mutations = &increment->mutation;
 	action->condition = make_condition(increment, htable_session_host(direct->modify->apply->connection));
 	return true;

@@ -375,6 +375,7 @@ rc_writer_next(rc_writer *writer)
 	result->joint_call = action->joint_call;
 	result->too_old = action->too_old;
 	result->was_wanted = action->want_result;
+	result->lost_attempts = action->lost_attempts;
 	result->tag = action->tag;
 	result->row = action->row;
 	result->outcome = action->outcome;

@@ -292,6 +292,8 @@ rc_write_failed(rc_writer *writer, write_action *action, const rc_error *why, wr
 		rc_write_finish(writer, action, RC_UNKNOWN, error);
 		return;
 	}
+	if (doubt != DOUBT_NONE && action->lost_attempts < UINT8_MAX)
+		action->lost_attempts++;
 	if (doubt != DOUBT_NONE && !action->doubtful)
 	{
 		action->doubtful = true;

@@ -108,6 +108,7 @@ struct write_action
 	bool		exposed;		/* counted as in flight */
 	bool		doubtful;		/* in doubt: an earlier attempt may have been applied */
 	bool		finished;		/* has its outcome; for assertions */
+	uint8_t		lost_attempts;	/* see rc_result */
 	uint32_t	nmutations;
 	uint32_t	ncells;
 	uint32_t	nrows;			/* number of rows it counts as in the statistics */
