@@ -237,7 +237,11 @@ end_entry(HtableRedoReplay *replay, bool sends)
 	replay->error = NULL;
 	replay->is_last_pass = false;
 	if (is_unsent && replay->after_item != NULL)
+	{
 		(void) replay_pieces(replay, table, entry, &(HtableRedoRest) {&entry->keys});
+		/* The last pass must reach the items that a table accepted before it failed. */
+		replay->unavailable = NIL;
+	}
 	replay->is_last_pass = true;
 	if (is_unsent && sends)
 		send_rest(replay, table, entry);
