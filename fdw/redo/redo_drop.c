@@ -7,6 +7,7 @@
  */
 #include "redo.h"
 
+#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
@@ -72,6 +73,15 @@ is_being_dropped(Oid class, Oid object)
 	return compat_lock_is_held(&tag, AccessExclusiveLock);
 }
 
+/* ALTER SERVER ... RENAME takes the same lock as DROP, so the lock of an altered server proves nothing. */
+static bool
+was_altered_in_transaction(Oid server)
+{
+	HeapTuple	row = SearchSysCacheCopy1(FOREIGNSERVEROID, ObjectIdGetDatum(server));
+
+	return row != NULL && TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data));
+}
+
 static bool
 needs_server(int64 id, Oid server)
 {
@@ -132,6 +142,9 @@ send_before_drop(Oid database, Oid server, bool strands)
 		error = htable_attempt(await_whole_entry, &id, true);
 		if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 			ReThrowError(error);
+		/* If the server is dropped after all, the call for the server raises the error. */
+		if (!strands && was_altered_in_transaction(server))
+			continue;
 		if (error != NULL && (drops_all || needs_server(id, server)))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_IN_USE),

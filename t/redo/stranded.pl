@@ -31,6 +31,10 @@ for my $drop ('SERVER hbase CASCADE', 'EXTENSION htable_fdw CASCADE', 'SCHEMA pu
 	is(state_of($db, 'BEGIN; ALTER SERVER hbase RENAME TO renamed; CREATE USER MAPPING FOR pg_monitor SERVER renamed;'
 		. ' DROP USER MAPPING FOR pg_monitor SERVER renamed; DROP SERVER unused CASCADE; ROLLBACK'), '',
 		'a RENAME of the server is not taken for its DROP');
+	is(state_of($db, 'BEGIN; ALTER SERVER hbase RENAME TO renamed; CREATE ROLE leaver;'
+		. ' CREATE USER MAPPING FOR leaver SERVER renamed; DROP OWNED BY leaver'), '', '... nor by DROP OWNED');
+	is(state_of($db, 'DROP SERVER renamed CASCADE'), '55006', '... and a DROP after the RENAME is still refused');
+	$db->do('ROLLBACK');
 	is(state_of($db, 'DROP SERVER unused CASCADE'), '', 'a DROP that strands nothing succeeds');
 	$db = $pg->db if $drop =~ /DATABASE/;
 	like(messages_of($db, "DROP $drop") . $db->state, qr/out of range.*htable_commit_forget\(\d+\).*"doomed".*55006$/s,
