@@ -20,19 +20,13 @@
 static dlist_head holders = DLIST_STATIC_INIT(holders);
 
 void
-htable_descriptors_register_client(HtableClientListNode *holder, rc_client *client)
-{
-	Assert(holder->client == NULL);
-	holder->client = client;
-	dlist_push_head(&holders, &holder->node);
-}
-
-void
-htable_descriptors_unregister_client(HtableClientListNode *holder)
+htable_descriptors_set_client(HtableClientListNode *holder, rc_client *client)
 {
 	if (holder->client != NULL)
 		dlist_delete(&holder->node);
-	holder->client = NULL;
+	holder->client = client;
+	if (client != NULL)
+		dlist_push_head(&holders, &holder->node);
 }
 
 /*

@@ -327,13 +327,6 @@ host_lock_region_cache(void *ctx, bool exclusive, uint64_t *cluster)
 }
 
 static void
-host_unlock_region_cache(void *ctx)
-{
-	(void) ctx;
-	htable_shared_regions_unlock();
-}
-
-static void
 host_count_finished_rpc(void *ctx, const rc_call_report *report)
 {
 	htable_activity_count_rpc(((HtableHost *) ctx)->serverid, report);
@@ -414,7 +407,7 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.shared_publish = host_publish_cluster_location;
 	host->cluster_number = options->storage == NULL ? htable_shared_regions_attach(host->shared_key) : 0;
 	host->hooks.cache_lock = host_lock_region_cache;
-	host->hooks.cache_unlock = host_unlock_region_cache;
+	host->hooks.cache_unlock = htable_shared_regions_unlock;
 	host->login_key = htable_shared_login_key(options);
 	host->hooks.login_look = host_look_up_kerberos_tickets;
 	host->hooks.login_publish = host_publish_kerberos_tickets;
@@ -439,10 +432,7 @@ htable_host_hooks(HtableHost *host)
 void
 htable_host_set_client(HtableHost *host, rc_client *client)
 {
-	if (client != NULL)
-		htable_descriptors_register_client(&host->descriptors, client);
-	else
-		htable_descriptors_unregister_client(&host->descriptors);
+	htable_descriptors_set_client(&host->descriptors, client);
 }
 
 uint64

@@ -459,16 +459,15 @@ htable_raise(const HtableConnection *connection, const char *table_name, const r
 
 /* ms of the client's clock after which the statement is gone; 0: no such time. */
 static int64
-statement_deadline(const HtableConnection *connection)
+statement_deadline(HtableConnection *connection)
 {
-	const rc_host *host = htable_host_hooks(connection->host);
 	long		left;
 
 	if (!get_timeout_active(STATEMENT_TIMEOUT))
 		return 0;
 	left = TimestampDifferenceMilliseconds(GetCurrentTimestamp(),
 										   get_timeout_finish_time(STATEMENT_TIMEOUT));
-	return host->now(host->ctx) + left + DEADLINE_SLACK;
+	return htable_session_now(connection) + left + DEADLINE_SLACK;
 }
 
 int
@@ -575,9 +574,8 @@ htable_session_set_deadline(HtableConnection *connection)
 void
 htable_session_hurry(HtableConnection *connection, int timeout)
 {
-	const rc_host *host = htable_host_hooks(connection->host);
 	int64		own = statement_deadline(connection);
-	int64		until = host->now(host->ctx) + timeout;
+	int64		until = htable_session_now(connection) + timeout;
 
 	rc_client_set_deadline(connection->client, own != 0 ? Min(own, until) : until);
 	connection->statement = 0;

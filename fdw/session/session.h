@@ -42,22 +42,21 @@ extern uint64 htable_shared_regions_attach(const char *cluster_key);
 
 /* Lock and unlock the shared cache of region locations, as rc_host.cache_lock and cache_unlock. */
 extern void *htable_shared_regions_lock(bool exclusive);
-extern void htable_shared_regions_unlock(void);
+extern void htable_shared_regions_unlock(void *ctx);
 
 /* ---- descriptors.c: the file descriptors of all clients of this backend ---- */
 
 typedef struct HtableClientListNode
 {
 	dlist_node	node;
-	rc_client  *client;			/* NULL unless the holder is registered by htable_descriptors_register_client. */
+	rc_client  *client;			/* NULL unless the holder is registered by htable_descriptors_set_client. */
 } HtableClientListNode;
 
 /*
- * Register and unregister a client, whose idle connections may meanwhile be closed to free descriptors for other
- * clients.  These functions neither raise errors nor wait.
+ * Registers a client, whose idle connections may then be closed to free descriptors for other clients.  NULL
+ * unregisters it.  Neither raises an error nor waits.
  */
-extern void htable_descriptors_register_client(HtableClientListNode *holder, rc_client *client);
-extern void htable_descriptors_unregister_client(HtableClientListNode *holder);
+extern void htable_descriptors_set_client(HtableClientListNode *holder, rc_client *client);
 
 /*
  * Reserves a file descriptor, as rc_host.fd_acquire.  `asker` may be NULL.  ReleaseExternalFD releases the descriptor.
@@ -123,9 +122,8 @@ extern void htable_host_sleep(long ms);
 extern bool htable_host_is_after_commit;
 
 /*
- * These pass a cluster's location from the leader to a parallel worker, where sessions share no memory (before
- * PostgreSQL 17). htable_host_get_cluster returns false if this process has not located the cluster, or shares the
- * location.
+ * These pass a cluster's location from the leader to a parallel worker, where sessions cannot share it.
+ * htable_host_get_cluster returns false if this process has not located the cluster, or shares the location.
  */
 extern void htable_host_set_cluster(HtableHost *host, const rc_cluster *cluster);
 extern bool htable_host_get_cluster(const HtableHost *host, rc_cluster *cluster);

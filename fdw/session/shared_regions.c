@@ -65,7 +65,7 @@ htable_shared_regions_lock(bool exclusive)
 }
 
 void
-htable_shared_regions_unlock(void)
+htable_shared_regions_unlock(void *ctx)
 {
 	LWLockRelease(lock);
 }
