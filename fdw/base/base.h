@@ -274,6 +274,9 @@ extern int64 htable_round_nanoseconds(int64 ns);
 extern const char *htable_instant_parse(const char *text, int64 *ms);
 extern int64 htable_instant_floor(TimestampTz moment);
 
+/* qsort comparator for ascending int64s. */
+extern int	htable_int64_order(const void *a, const void *b);
+
 /* Stores the distinct timestamps of n cells in ascending order in `times`, of capacity n.  Returns their number. */
 extern size_t htable_distinct_times(const rc_cell *cells, size_t n, int64 *times);
 

@@ -107,8 +107,8 @@ htable_instant_show(Oid type, int64 ms)
 	return TimestampTzGetDatum(htable_instant_timestamp(ms));
 }
 
-static int
-compare_times(const void *a, const void *b)
+int
+htable_int64_order(const void *a, const void *b)
 {
 	int64		x = *(const int64 *) a;
 	int64		y = *(const int64 *) b;
@@ -126,6 +126,6 @@ htable_distinct_times(const rc_cell *cells, size_t n, int64 *times)
 		if (i == 0 || cells[i].timestamp != cells[i - 1].timestamp)
 			times[found++] = (int64) cells[i].timestamp;
 	}
-	qsort(times, found, sizeof(int64), compare_times);
-	return qunique(times, found, sizeof(int64), compare_times);
+	qsort(times, found, sizeof(int64), htable_int64_order);
+	return qunique(times, found, sizeof(int64), htable_int64_order);
 }

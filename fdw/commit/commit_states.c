@@ -54,13 +54,6 @@ htable_row_states_write_to_file(HtableTempFile *file, const List *rows)
 	htable_temp_append(file, out.data, out.len);
 }
 
-static void
-read_and_advance_offset(HtableTempFile *file, uint64 *offset, void *to, size_t len)
-{
-	htable_temp_read(file, *offset, to, len);
-	*offset += len;
-}
-
 /*
  * Must the row be looked up again before it is sent?  HBase's condition cannot test single versions, several cells on
  * an old server, or the absence of a row in a table without a column that every row has.  In a Phoenix table, the
@@ -85,8 +78,9 @@ htable_row_states_read_from_file(HtableTempFile *file, uint64 *offset, HtableApp
 
 	if (rows == NIL)
 		return;
-	read_and_advance_offset(file, offset, &len, sizeof(len));
-	read_and_advance_offset(file, offset, at = palloc(len), len);
+	htable_temp_read(file, *offset, &len, sizeof(len));
+	htable_temp_read(file, *offset + sizeof(len), at = palloc(len), len);
+	*offset += sizeof(len) + len;
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);

@@ -434,12 +434,6 @@ free_or_keep_crashed_slot(HtableJournalSlot *slot)
 }
 
 static int
-compare_int64_ascending(const void *a, const void *b)
-{
-	return (*(const int64 *) a > *(const int64 *) b) - (*(const int64 *) a < *(const int64 *) b);
-}
-
-static int
 list_file_numbers_with_prefix(const char *prefix, int elevel, int64 **numbers)
 {
 	StringInfo	found = makeStringInfo();
@@ -455,7 +449,7 @@ list_file_numbers_with_prefix(const char *prefix, int elevel, int64 **numbers)
 	}
 	FreeDir(directory);
 	*numbers = (int64 *) found->data;
-	qsort(*numbers, found->len / sizeof(int64), sizeof(int64), compare_int64_ascending);
+	qsort(*numbers, found->len / sizeof(int64), sizeof(int64), htable_int64_order);
 	return found->len / (int) sizeof(int64);
 }
 

@@ -246,10 +246,9 @@ htable_run_advance(HtableRun *run)
 bool
 htable_run_block_key_before(const HtableRun *run, rc_bytes key, rc_bytes *bound)
 {
-	int			block = key.len == 0 ? run->nblocks - 1 : find_block_for_key(run, key);
+	int			block = key.len == 0 ? run->nblocks - 1 :
+		HTABLE_COUNT_BELOW(run->blocks, run->nblocks, RunBlock, first_key, key, false) - 1;
 
-	if (block >= 0 && key.len > 0 && htable_bytes_compare(run->blocks[block].first_key, key) == 0)
-		block--;
 	if (block >= 0)
 		*bound = run->blocks[block].first_key;
 	return block >= 0;
