@@ -629,7 +629,7 @@ sample_files(FileImport *import, HtableFileRows *rows, List *files)
 static void
 infer_fields_from_files(FileImport *import)
 {
-	List	   *files = htable_file_list(import->storage, import->table.options->path, NULL);
+	List	   *files = htable_file_list(import->storage, import->table.options->path);
 	HtableFileRows *rows = htable_file_rows_create(&import->table, import->storage);
 
 	sample_files(import, rows, files);
@@ -642,7 +642,7 @@ infer_fields_from_files(FileImport *import)
 static void
 read_schema_file(FileImport *import)
 {
-	List	   *files = htable_file_list(import->storage, import->options->schema_file, NULL);
+	List	   *files = htable_file_list(import->storage, import->options->schema_file);
 	ListCell   *lc;
 
 	foreach(lc, files)

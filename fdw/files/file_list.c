@@ -42,14 +42,7 @@ typedef struct DirectoryListing
 	Size		bytes;			/* Memory used by `entries`; counted only during a flat S3 listing. */
 } DirectoryListing;
 
-/* Cache of the directories that a running statement has listed. */
-typedef struct StatementListings
-{
-	dlist_node	node;
-	EState	   *estate;
-	HTAB	   *directories;
-} StatementListings;
-
+/* Registry of each EState's cache of the directories that it has listed. */
 static dlist_head statements = DLIST_STATIC_INIT(statements);
 
 typedef struct FileSearchState
@@ -104,12 +97,6 @@ create_directory_cache(MemoryContext context)
 	return hash_create("htable_fdw directories", 16, &control, HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
 }
 
-static void
-forget_statement_listings(void *arg)
-{
-	dlist_delete(&((StatementListings *) arg)->node);
-}
-
 /*
  * Returns a statement's directory cache, creating it if necessary.  The scans of an EvalPlanQual recheck have their own
  * EState, and so may list directories again.
@@ -117,21 +104,14 @@ forget_statement_listings(void *arg)
 static HTAB *
 statement_directory_cache(EState *estate)
 {
-	StatementListings *statement;
-	dlist_iter	iter;
+	HTAB	   *directories = htable_registry_find(&statements, estate);
 
-	dlist_foreach(iter, &statements)
+	if (directories == NULL)
 	{
-		statement = dlist_container(StatementListings, node, iter.cur);
-		if (statement->estate == estate)
-			return statement->directories;
+		directories = create_directory_cache(estate->es_query_cxt);
+		htable_registry_add(estate->es_query_cxt, &statements, estate, directories);
 	}
-	statement = MemoryContextAlloc(estate->es_query_cxt, sizeof(StatementListings));
-	statement->estate = estate;
-	statement->directories = create_directory_cache(estate->es_query_cxt);
-	htable_at_reset(estate->es_query_cxt, forget_statement_listings, statement);
-	dlist_push_head(&statements, &statement->node);
-	return statement->directories;
+	return directories;
 }
 
 static bool
@@ -755,9 +735,9 @@ init_file_search(const HtableFileSearch *request)
 }
 
 List *
-htable_file_list(HtableFileStorage *storage, const char *path, EState *statement)
+htable_file_list(HtableFileStorage *storage, const char *path)
 {
-	HtableFileSearch request = {storage,.statement = statement};
+	HtableFileSearch request = {storage};
 	FileSearchState search = init_file_search(&request);
 
 	return find_files_matching_path(&search, path);

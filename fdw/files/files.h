@@ -362,11 +362,8 @@ typedef struct HtableFileEntry
 	int64		modified;		/* Modification time, in ms since 1970. */
 } HtableFileEntry;
 
-/*
- * Returns an HtableFileEntry for each file that matches `path`, sorted bytewise by path.  All calls with the same
- * `statement`, which may be NULL, see a directory as the first call saw it.
- */
-extern List *htable_file_list(HtableFileStorage *storage, const char *path, EState *statement);
+/* Returns an HtableFileEntry for each file that matches `path`, sorted bytewise by path. */
+extern List *htable_file_list(HtableFileStorage *storage, const char *path);
 
 /* ---- file_stream.c: the bytes of a file, decompressed ---- */
 
