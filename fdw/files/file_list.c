@@ -128,16 +128,8 @@ static rc_status
 await_transfer(FileSearchState *search, HtableFileHandle *handle, rc_status expected, rc_status also_expected)
 {
 	rc_error	err;
-	rc_status	status;
+	rc_status	status = htable_file_await_transfer(handle, search->deadline, &err);
 
-	if (search->deadline == PG_INT64_MAX)
-		status = htable_file_await_transfer(handle, &err);
-	else
-	{
-		htable_session_set_deadline(search->storage->connection);
-		while ((status = rc_transfer_await_bytes(handle->transfer, SIZE_MAX, search->deadline, &err)) == RC_INTERRUPTED)
-			CHECK_FOR_INTERRUPTS();
-	}
 	if (status == RC_OK || status == expected || status == also_expected)
 		return status;
 	if (search->deadline == PG_INT64_MAX)

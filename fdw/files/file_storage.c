@@ -126,12 +126,12 @@ htable_file_set_transfer(HtableFileHandle *handle, rc_transfer *transfer)
 }
 
 rc_status
-htable_file_await_transfer(HtableFileHandle *handle, rc_error *err)
+htable_file_await_transfer(HtableFileHandle *handle, int64 until, rc_error *err)
 {
 	rc_status	status;
 
 	htable_session_set_deadline(handle->storage->connection);
-	while ((status = rc_transfer_await(handle->transfer, err)) == RC_INTERRUPTED)
+	while ((status = rc_transfer_await_bytes(handle->transfer, SIZE_MAX, until, err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	return status;
 }

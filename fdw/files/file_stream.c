@@ -105,7 +105,7 @@ await_next_chunk(HtableFileStream *stream)
 
 	if (stream->ended)
 		return false;
-	status = htable_file_await_transfer(stream->handle, &err);
+	status = htable_file_await_transfer(stream->handle, PG_INT64_MAX, &err);
 	if (status == RC_FILE_DAMAGED || (status == RC_OK && !file_still_matches_listing(stream)))
 		raise_file_changed_error(stream);
 	if (status != RC_OK)

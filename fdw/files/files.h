@@ -351,7 +351,8 @@ extern void htable_file_close(HtableFileHandle *handle);
 
 /* Attaches a newly started transfer to the handle, and closes the handle's previous transfer. */
 extern void htable_file_set_transfer(HtableFileHandle *handle, rc_transfer *transfer);
-extern rc_status htable_file_await_transfer(HtableFileHandle *handle, rc_error *err);
+/* Waits for the transfer, at most until the time `until`, in ms on the connection's clock. */
+extern rc_status htable_file_await_transfer(HtableFileHandle *handle, int64 until, rc_error *err);
 
 /* ---- file_list.c: the files of a path ---- */
 
