@@ -201,13 +201,6 @@ write_row_to_hfiles(HFileWritingPass *stage, rc_bytes key, const HtableBulkChang
 	appendBinaryStringInfo(&stage->last_row, (const char *) key.data, (int) key.len);
 }
 
-static int
-compare_pieces_by_first_row(const void *a, const void *b)
-{
-	return htable_bytes_compare(((const rc_bulk_region_files *) a)->first_row,
-								((const rc_bulk_region_files *) b)->first_row);
-}
-
 static void
 replace_restaged_key_ranges(HtableStagedLoad *staging, List *added)
 {
@@ -223,7 +216,7 @@ replace_restaged_key_ranges(HtableStagedLoad *staging, List *added)
 	}
 	foreach(lc, added)
 		pieces[n++] = *(rc_bulk_region_files *) lfirst(lc);
-	qsort(pieces, n, sizeof(rc_bulk_region_files), compare_pieces_by_first_row);
+	qsort(pieces, n, sizeof(rc_bulk_region_files), htable_bytes_order);
 	staging->pieces = pieces;
 	staging->npieces = n;
 }

@@ -183,12 +183,6 @@ htable_field_census_end_file(HtableFileCensus *census, bool is_whole)
 
 /* ---- reporting ---- */
 
-static int
-compare_field_names(const void *a, const void *b)
-{
-	return strcmp((const char *) ((const rc_bytes *) a)->data, (const char *) ((const rc_bytes *) b)->data);
-}
-
 static char *
 format_unused_fields(const HtableFileCensus *census, const uint32 *slots)
 {
@@ -200,7 +194,7 @@ format_unused_fields(const HtableFileCensus *census, const uint32 *slots)
 		if (slots[slot / 32] & 1U << slot % 32)
 			names[n++] = htable_text_bytes(pstrdup(census->tally->unused[slot].name));
 	}
-	qsort(names, n, sizeof(rc_bytes), compare_field_names);
+	qsort(names, n, sizeof(rc_bytes), htable_bytes_order);
 	return htable_format_field_names(names, n);
 }
 

@@ -26,14 +26,6 @@ resolve_symbolic_links(const char *path)
 	return realpath(path, resolved) != NULL ? pstrdup(resolved) : NULL;
 }
 
-static void
-raise_out_of_memory(void)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_OUT_OF_MEMORY),
-			 errmsg("out of memory")));
-}
-
 HtableFileStorage *
 htable_open_file_storage(Oid serverid, Oid userid)
 {
@@ -95,7 +87,7 @@ htable_file_open(HtableFileStorage *storage, const char *path)
 	handle->storage = storage;
 	handle->file = rc_file_open(htable_session_client(storage->connection), path, &storage->traffic);
 	if (handle->file == NULL)
-		raise_out_of_memory();
+		htable_codec_check_memory(RC_NO_MEMORY);
 	dlist_push_head(&storage->handles, &handle->node);
 	handle->at_end = (MemoryContextCallback) {close_file_callback, handle};
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &handle->at_end);
@@ -122,7 +114,7 @@ htable_file_set_transfer(HtableFileHandle *handle, rc_transfer *transfer)
 	rc_transfer_close(handle->transfer);
 	handle->transfer = transfer;
 	if (transfer == NULL)
-		raise_out_of_memory();
+		htable_codec_check_memory(RC_NO_MEMORY);
 }
 
 rc_status

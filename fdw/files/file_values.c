@@ -9,6 +9,7 @@
 
 #include "access/xact.h"
 #include "catalog/pg_type.h"
+#include "parser/parse_coerce.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
@@ -79,13 +80,7 @@ file_type_kind_of(Oid base)
 		return HTABLE_FILE_ARRAY;
 	if (get_typtype(base) == TYPTYPE_COMPOSITE)
 		return HTABLE_FILE_COMPOSITE;
-	{
-		char		category;
-		bool		preferred;
-
-		get_type_category_preferred(base, &category, &preferred);
-		return category == TYPCATEGORY_STRING ? HTABLE_FILE_STRING : HTABLE_FILE_OTHER;
-	}
+	return TypeCategory(base) == TYPCATEGORY_STRING ? HTABLE_FILE_STRING : HTABLE_FILE_OTHER;
 }
 
 static void
