@@ -571,24 +571,8 @@ htable_phoenix_put_bound(const HtableCodec *codec, int64 number, bool last, uint
 
 /* ---- the kinds ---- */
 
-/* Types of Phoenix that are the same for an SQL type, but for their width and sign. */
-typedef enum PhoenixGroup
-{
-	GROUP_INTEGER,
-	GROUP_FLOAT,
-	GROUP_DOUBLE,
-	GROUP_DECIMAL,
-	GROUP_BOOLEAN,
-	GROUP_DATE,
-	GROUP_TIME,
-	GROUP_TIMESTAMP,
-	GROUP_VARCHAR,
-	GROUP_CHAR,
-	GROUP_BINARY,
-	GROUP_VARBINARY
-} PhoenixGroup;
-
-static PhoenixGroup
+/* Returns the type that stands for all those that are the same for an SQL type, but for their width and sign. */
+static rc_phoenix_type
 group_of(rc_phoenix_type type)
 {
 	switch (type)
@@ -601,36 +585,20 @@ group_of(rc_phoenix_type type)
 		case RC_PHOENIX_UNSIGNED_SMALLINT:
 		case RC_PHOENIX_UNSIGNED_INT:
 		case RC_PHOENIX_UNSIGNED_LONG:
-			return GROUP_INTEGER;
-		case RC_PHOENIX_FLOAT:
+			return RC_PHOENIX_INTEGER;
 		case RC_PHOENIX_UNSIGNED_FLOAT:
-			return GROUP_FLOAT;
-		case RC_PHOENIX_DOUBLE:
+			return RC_PHOENIX_FLOAT;
 		case RC_PHOENIX_UNSIGNED_DOUBLE:
-			return GROUP_DOUBLE;
-		case RC_PHOENIX_DECIMAL:
-			return GROUP_DECIMAL;
-		case RC_PHOENIX_BOOLEAN:
-			return GROUP_BOOLEAN;
-		case RC_PHOENIX_DATE:
+			return RC_PHOENIX_DOUBLE;
 		case RC_PHOENIX_UNSIGNED_DATE:
-			return GROUP_DATE;
-		case RC_PHOENIX_TIME:
+			return RC_PHOENIX_DATE;
 		case RC_PHOENIX_UNSIGNED_TIME:
-			return GROUP_TIME;
-		case RC_PHOENIX_TIMESTAMP:
+			return RC_PHOENIX_TIME;
 		case RC_PHOENIX_UNSIGNED_TIMESTAMP:
-			return GROUP_TIMESTAMP;
-		case RC_PHOENIX_VARCHAR:
-			return GROUP_VARCHAR;
-		case RC_PHOENIX_CHAR:
-			return GROUP_CHAR;
-		case RC_PHOENIX_BINARY:
-			return GROUP_BINARY;
-		case RC_PHOENIX_VARBINARY:
-			break;
+			return RC_PHOENIX_TIMESTAMP;
+		default:
+			return type;
 	}
-	return GROUP_VARBINARY;
 }
 
 /* The first of an SQL type is what it is without the option "phoenix_type". */
@@ -668,12 +636,12 @@ static const struct
 static bool
 kind_has_type(int kind, const rc_phoenix_info *given)
 {
-	PhoenixGroup group = group_of(kinds[kind].type);
+	rc_phoenix_type group = group_of(kinds[kind].type);
 
 	if (given == NULL)
 		return true;
 	return group == group_of(given->type) &&
-		(group != GROUP_INTEGER || given->width <= rc_phoenix_info_of(kinds[kind].type)->width);
+		(group != RC_PHOENIX_INTEGER || given->width <= rc_phoenix_info_of(kinds[kind].type)->width);
 }
 
 /* The n of CHAR(n) and BINARY(n). */
