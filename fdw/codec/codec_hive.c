@@ -50,7 +50,7 @@ encode_string(HtableCodec *codec, Datum value, StringInfo out)
 /* ---- bytea in text: base64 ---- */
 
 bool
-htable_decode_base64(const char *data, Size len, Datum *value, HtableBadValue *bad)
+htable_decode_base64(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	int			size = pg_b64_dec_len((int) len);
 	bytea	   *bytes = palloc(VARHDRSZ + size);
@@ -75,12 +75,6 @@ htable_encode_base64(HtableCodec *codec, Datum value, StringInfo out)
 	out->len += pg_b64_encode((const void *) VARDATA_ANY(bytes), len,
 							  (void *) (out->data + out->len), size);
 	out->data[out->len] = '\0';
-}
-
-static bool
-decode_bytea(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	return htable_decode_base64(data, len, value, bad);
 }
 
 /* ---- moments ---- */
@@ -216,8 +210,8 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 
 /* ---- binary: java.io.DataOutputStream ---- */
 
-static void
-encode_bool(HtableCodec *codec, Datum value, StringInfo out)
+void
+htable_encode_bool_01(HtableCodec *codec, Datum value, StringInfo out)
 {
 	appendStringInfoChar(out, DatumGetBool(value) ? '\1' : '\0');
 }
@@ -234,7 +228,7 @@ static const HtableCodecKind strings[] = {
 };
 
 static const HtableCodecKind bytea_kind =
-{BYTEAOID, decode_bytea, htable_encode_base64, false, HTABLE_KEY_OPAQUE, 0};
+{BYTEAOID, htable_decode_base64, htable_encode_base64, false, HTABLE_KEY_OPAQUE, 0};
 static const HtableCodecKind numeric_kind =
 {NUMERICOID, htable_decode_other, encode_numeric, false, HTABLE_KEY_OPAQUE, 0};
 static const HtableCodecKind moment_kind =
@@ -244,7 +238,7 @@ static const HtableCodecKind date_kind =
 static const HtableCodecKind array_kind =
 {ANYARRAYOID, decode_array, encode_array, false, HTABLE_KEY_OPAQUE, 0};
 static const HtableCodecKind bool_kind =
-{BOOLOID, htable_decode_bool_byte, encode_bool, false, HTABLE_KEY_BOOL, 1};
+{BOOLOID, htable_decode_bool_byte, htable_encode_bool_01, false, HTABLE_KEY_BOOL, 1};
 
 static const HtableCodecKind *
 text_kind(Oid typid)

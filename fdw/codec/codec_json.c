@@ -81,7 +81,7 @@ decode_scalar(HtableCodec *codec, JsonbValue *item, Datum *value, HtableBadValue
 																	   NumericGetDatum(item->val.numeric))),
 							value, bad);
 	else if (state->base_type == BYTEAOID)
-		return htable_decode_base64(item->val.string.val, item->val.string.len, value, bad);
+		return htable_decode_base64(codec, item->val.string.val, item->val.string.len, value, bad);
 	else
 		return htable_input(state, pnstrdup(item->val.string.val, item->val.string.len), value, bad);
 	return true;

@@ -223,6 +223,7 @@ extern void htable_encode_bytea(HtableCodec *codec, Datum value, StringInfo out)
 
 /* Used by several encodings: a boolean as one byte, or as "true" and "false"; char(n) without trailing spaces. */
 extern bool htable_decode_bool_byte(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad);
+extern void htable_encode_bool_01(HtableCodec *codec, Datum value, StringInfo out);
 extern void htable_encode_bool_word(HtableCodec *codec, Datum value, StringInfo out);
 extern void htable_bound_bpchar(HtableCodec *codec, Datum value, StringInfo out);
 
@@ -241,7 +242,7 @@ extern int	htable_array_take(const HtableCodec *codec, Datum value, Datum **valu
 /* ---- codec_hive.c, for codec_json.c too ---- */
 
 /* These convert bytea from and to base64 without line breaks.  Errors: 22P02. */
-extern bool htable_decode_base64(const char *data, Size len, Datum *value, HtableBadValue *bad);
+extern bool htable_decode_base64(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad);
 extern void htable_encode_base64(HtableCodec *codec, Datum value, StringInfo out);
 
 /*

@@ -62,33 +62,10 @@ decode_bool(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	return true;
 }
 
-static void
-encode_bool(HtableCodec *codec, Datum value, StringInfo out)
-{
-	appendStringInfoChar(out, DatumGetBool(value) ? 1 : 0);
-}
-
 /* ---- pg_lsn, whose text form differs between PostgreSQL's releases ---- */
 
-static bool
-decode_lsn(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
-{
-	int64_t		number;
-
-	if (unlikely(!rc_binary_get_int64((rc_bytes) {(const uint8_t *) data, len}, &number)))
-		return htable_bad_length(bad, len, codec->width);
-	*value = Int64GetDatum(number);
-	return true;
-}
-
-static void
-encode_lsn(HtableCodec *codec, Datum value, StringInfo out)
-{
-	uint8_t		bytes[sizeof(int64)];
-
-	rc_binary_put_int64(bytes, DatumGetInt64(value));
-	appendBinaryStringInfo(out, (char *) bytes, sizeof(bytes));
-}
+HTABLE_DEFINE_NUMBER(lsn, Int64, int64_t, 8, rc_binary_get_int64, rc_binary_put_int64,
+					 htable_bad_length(bad, len, 8))
 
 /* ---- floating-point numbers: as in OrderedBytes, without the header ---- */
 
@@ -381,7 +358,7 @@ static const HtableCodecKind key_kinds[] = {
 };
 
 static const HtableCodecKind kinds[] = {
-	{BOOLOID, decode_bool, encode_bool, true, HTABLE_KEY_BYTES, 1},
+	{BOOLOID, decode_bool, htable_encode_bool_01, true, HTABLE_KEY_BYTES, 1},
 	{INT2OID, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, 2},
 	{INT4OID, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, 4},
 	{INT8OID, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, 8},
@@ -401,19 +378,15 @@ static const HtableCodecKind kinds[] = {
 const HtableCodecKind *
 htable_postgres_kind(HtableCodecState *state)
 {
+	const HtableCodecKind *kind;
+
 	if (state->base_type == UUIDOID)
 		return htable_binary_kind(UUIDOID);
-	for (int i = 0; state->in_key && i < lengthof(key_kinds); i++)
-	{
-		if (key_kinds[i].typid == state->base_type)
-			return &key_kinds[i];
-	}
-	for (int i = 0; i < lengthof(kinds); i++)
-	{
-		if (kinds[i].typid != state->base_type)
-			continue;
-		state->codec.is_offset = kinds[i].key_order == HTABLE_KEY_ORDERED_INTEGER;
-		return &kinds[i];
-	}
-	return htable_codec_kind_for_text_form(state);
+	if (state->in_key && (kind = htable_find_kind(key_kinds, lengthof(key_kinds), state->base_type)) != NULL)
+		return kind;
+	kind = htable_find_kind(kinds, lengthof(kinds), state->base_type);
+	if (kind == NULL)
+		return htable_codec_kind_for_text_form(state);
+	state->codec.is_offset = kind->key_order == HTABLE_KEY_ORDERED_INTEGER;
+	return kind;
 }
