@@ -163,6 +163,12 @@ extern bool htable_decode_offset_binary(HtableCodec *codec, const char *data, Si
 										HtableBadValue *bad);
 extern void htable_encode_offset_binary(HtableCodec *codec, Datum value, StringInfo out);
 
+/* ---- codec_ordered.c ---- */
+
+/* Appends the text of a numeric as OrderedBytes, rounded to max_digits digits unless that is 0. */
+extern void htable_append_ordered_numeric(const char *text, size_t max_digits, StringInfo out);
+extern void htable_bound_ordered_numeric(HtableCodec *codec, Datum value, StringInfo out);
+
 /* ---- codec_postgres.c and codec_postgres_text.c ---- */
 
 /* Does encoding "postgres" support the type?  It lacks only internal types whose input function accepts nothing. */

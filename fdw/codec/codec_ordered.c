@@ -86,10 +86,9 @@ refuse_digits(void)
 			 errhint("Round the value.")));
 }
 
-static void
-append_numeric(Datum value, size_t max_digits, StringInfo out)
+void
+htable_append_ordered_numeric(const char *text, size_t max_digits, StringInfo out)
 {
-	char	   *text = DatumGetCString(DirectFunctionCall1(numeric_out, value));
 	rc_bytes	bytes;
 	rc_status	status;
 
@@ -101,30 +100,34 @@ append_numeric(Datum value, size_t max_digits, StringInfo out)
 		elog(ERROR, "numeric value is no decimal number: %s", text);
 	appendBinaryStringInfo(out, (const char *) bytes.data, bytes.len);
 	pfree((void *) bytes.data);
-	pfree(text);
 }
 
 /* A value that OrderedBytes would round is refused: it would be read back as another, or have another's key. */
 static void
 encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 {
+	char	   *text = DatumGetCString(DirectFunctionCall1(numeric_out, value));
 	int			begin = out->len;
 	StringInfoData exact;
 
-	append_numeric(value, RC_ORDERED_DIGITS, out);
+	htable_append_ordered_numeric(text, RC_ORDERED_DIGITS, out);
 	initStringInfo(&exact);
-	append_numeric(value, 0, &exact);
+	htable_append_ordered_numeric(text, 0, &exact);
 	if (!rc_bytes_equal(htable_bytes_view(exact.data, exact.len),
 						htable_bytes_view(out->data + begin, out->len - begin)))
 		refuse_digits();
 	pfree(exact.data);
+	pfree(text);
 }
 
 /* All digits: between two numbers that are written, none is another's bound. */
-static void
-bound_numeric(HtableCodec *codec, Datum value, StringInfo out)
+void
+htable_bound_ordered_numeric(HtableCodec *codec, Datum value, StringInfo out)
 {
-	append_numeric(value, 0, out);
+	char	   *text = DatumGetCString(DirectFunctionCall1(numeric_out, value));
+
+	htable_append_ordered_numeric(text, 0, out);
+	pfree(text);
 }
 
 /* ---- timestamps: milliseconds since 1970 ---- */
@@ -214,7 +217,7 @@ static const HtableCodecKind kinds[] = {
 	/* two zeros */
 	{FLOAT4OID, decode_float4, encode_float4, false, HTABLE_KEY_ORDERED_FLOAT, 5},
 	{FLOAT8OID, decode_float8, encode_float8, false, HTABLE_KEY_ORDERED_FLOAT, 9},
-	{NUMERICOID, decode_numeric, encode_numeric, true, HTABLE_KEY_ORDERED, 0, bound_numeric},
+	{NUMERICOID, decode_numeric, encode_numeric, true, HTABLE_KEY_ORDERED, 0, htable_bound_ordered_numeric},
 	{TIMESTAMPOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_ORDERED_INTEGER, 9},
 	{TIMESTAMPTZOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_ORDERED_INTEGER, 9},
 	{TEXTOID, decode_text, encode_text, true, HTABLE_KEY_ORDERED, 0},

@@ -171,25 +171,6 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 }
 
 static void
-append_ordered_bytes_numeric(const char *text, StringInfo out)
-{
-	rc_bytes	bytes;
-	rc_status	status = rc_ordered_numeric_from_text(&htable_codec_host, text, 0, &bytes);
-
-	htable_codec_check_memory(status);
-	if (status != RC_OK)
-		elog(ERROR, "numeric value is no decimal number: %s", text);
-	appendBinaryStringInfo(out, (const char *) bytes.data, bytes.len);
-	pfree((void *) bytes.data);
-}
-
-static void
-encode_numeric_range_bound(HtableCodec *codec, Datum value, StringInfo out)
-{
-	append_ordered_bytes_numeric(DatumGetCString(DirectFunctionCall1(numeric_out, value)), out);
-}
-
-static void
 encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 {
 	const HtableCodecState *state = (HtableCodecState *) codec;
@@ -199,7 +180,7 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 	if (state->in_key && state->base_typmod < 0 && scale > 0 && text[strlen(text) - 1] == '0')
 		htable_postgres_refuse_key_value(text, "Declare the column with a scale, "
 										 "or remove the trailing zeros with trim_scale().");
-	append_ordered_bytes_numeric(text, out);
+	htable_append_ordered_numeric(text, 0, out);
 	if (!state->in_key)
 	{
 		appendStringInfoChar(out, (char) (scale >> BITS_PER_BYTE));
@@ -353,7 +334,7 @@ encode_interval_range_bound(HtableCodec *codec, Datum value, StringInfo out)
 static const HtableCodecKind key_kinds[] = {
 	{FLOAT4OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 4},
 	{FLOAT8OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 8},
-	{NUMERICOID, decode_numeric, encode_numeric, true, HTABLE_KEY_BYTES, 0, encode_numeric_range_bound},
+	{NUMERICOID, decode_numeric, encode_numeric, true, HTABLE_KEY_BYTES, 0, htable_bound_ordered_numeric},
 	{INTERVALOID, decode_interval, encode_interval, false, HTABLE_KEY_OPAQUE, STORED_INTERVAL_BYTES},
 };
 
@@ -366,7 +347,7 @@ static const HtableCodecKind kinds[] = {
 	{PG_LSNOID, decode_lsn, encode_lsn, true, HTABLE_KEY_BYTES, 8},
 	{FLOAT4OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 4},
 	{FLOAT8OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 8},
-	{NUMERICOID, decode_numeric, encode_numeric, false, HTABLE_KEY_LEADING, 0, encode_numeric_range_bound},
+	{NUMERICOID, decode_numeric, encode_numeric, false, HTABLE_KEY_LEADING, 0, htable_bound_ordered_numeric},
 	{DATEOID, decode_date, encode_date, true, HTABLE_KEY_ORDERED_INTEGER, 4},
 	{TIMEOID, decode_time, htable_encode_offset_binary, true, HTABLE_KEY_BYTES, 8},
 	{TIMESTAMPOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_ORDERED_INTEGER, 8},
