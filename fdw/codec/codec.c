@@ -179,36 +179,20 @@ static void
 adjust_properties(HtableCodecState *state)
 {
 	HtableCodec *codec = &state->codec;
+	bool		is_timestamp = state->base_type == TIMESTAMPOID || state->base_type == TIMESTAMPTZOID;
 	bool		keeps_digits = codec->encoding == HTABLE_ENCODING_PHOENIX || codec->encoding == HTABLE_ENCODING_POSTGRES || codec->format != NULL;
 
 	if ((codec->encoding == HTABLE_ENCODING_POSTGRES || codec->format != NULL) && codec->canonical &&
 		(state->base_type == BPCHAROID || type_is_enum(state->base_type)))
 		adjust_string(codec);
-	switch (state->base_type)
+	if (state->base_type == TEXTOID || state->base_type == VARCHAROID)
+		adjust_string(codec);
+	/* a scale rounds, and so does a coarser precision than the stored one */
+	if (!keeps_digits && state->base_typmod >= 0 &&
+		(state->base_type == NUMERICOID || (is_timestamp && state->base_typmod < 3)))
 	{
-		case TEXTOID:
-		case VARCHAROID:
-			adjust_string(codec);
-			break;
-		case TIMESTAMPOID:
-		case TIMESTAMPTZOID:
-			/* a coarser precision than the stored one rounds */
-			if (!keeps_digits && state->base_typmod >= 0 && state->base_typmod < 3)
-			{
-				codec->canonical = false;
-				codec->key_order = HTABLE_KEY_OPAQUE;
-			}
-			break;
-		case NUMERICOID:
-			/* so does a scale */
-			if (!keeps_digits && state->base_typmod >= 0)
-			{
-				codec->canonical = false;
-				codec->key_order = HTABLE_KEY_OPAQUE;
-			}
-			break;
-		default:
-			break;
+		codec->canonical = false;
+		codec->key_order = HTABLE_KEY_OPAQUE;
 	}
 }
 
