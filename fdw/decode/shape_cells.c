@@ -57,15 +57,6 @@ type_datum(HtableDecoder *decoder, uint8_t type)
 	return decoder->type_words[place];
 }
 
-/* A part of the cell that goes through a codec. */
-static void
-store_bytes(HtableDecoder *decoder, const HtableWanted *wanted, rc_bytes bytes, TupleTableSlot *slot)
-{
-	rc_cell		cell = {.value = bytes};
-
-	htable_shape_decode_cell(decoder, wanted, &cell, slot);
-}
-
 /* What one SQL column shows of the cell. */
 static void
 store_part(HtableDecoder *decoder, const HtableWanted *wanted, const rc_cell *cell,
@@ -74,15 +65,15 @@ store_part(HtableDecoder *decoder, const HtableWanted *wanted, const rc_cell *ce
 	switch (wanted->column->kind)
 	{
 		case HTABLE_COLUMN_FAMILY:
-			store_bytes(decoder, wanted, cell->family, slot);
+			htable_shape_decode_cell(decoder, wanted, cell->family, slot);
 			break;
 		case HTABLE_COLUMN_QUALIFIER:
-			store_bytes(decoder, wanted, cell->qualifier, slot);
+			htable_shape_decode_cell(decoder, wanted, cell->qualifier, slot);
 			break;
 		case HTABLE_COLUMN_VALUE:
 			/* a delete marker has none */
 			if (cell->type == RC_CELL_PUT)
-				htable_shape_decode_cell(decoder, wanted, cell, slot);
+				htable_shape_decode_cell(decoder, wanted, cell->value, slot);
 			break;
 		case HTABLE_COLUMN_TYPE:
 			slot->tts_values[wanted->index] = type_datum(decoder, cell->type);
@@ -110,10 +101,7 @@ htable_shape_cells_store(HtableDecoder *decoder, TupleTableSlot *slot)
 		return false;
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
 	if (!htable_shape_decode_key(decoder, slot))
-	{
-		decoder->next_cell = decoder->row->ncells;
 		return false;
-	}
 	cell = &decoder->row->cells[decoder->next_cell++];
 	if (decoder->want_timestamp)
 		htable_shape_store_timestamp(decoder, (int64) cell->timestamp, slot);

@@ -26,10 +26,8 @@ htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell)
 	{
 		int			middle = (low + high) / 2;
 		const HtableColumn *column = decoder->wanted[middle].column;
-		int			cmp = htable_bytes_compare(cell->family, column->family);
+		int			cmp = htable_name_compare(cell->family, cell->qualifier, column->family, column->qualifier);
 
-		if (cmp == 0)
-			cmp = htable_bytes_compare(cell->qualifier, column->qualifier);
 		if (cmp == 0)
 		{
 			/* two SQL columns may show one cell: the first of them */
@@ -87,12 +85,10 @@ take_element(HtableDecoder *decoder, const HtableColumn *column, rc_bytes *value
 }
 
 void
-htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted *wanted, const rc_cell *cell,
-						 TupleTableSlot *slot)
+htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted *wanted, rc_bytes value, TupleTableSlot *slot)
 {
 	HtableColumn *column = wanted->column;
 	HtableCodec *codec = column->codec;
-	rc_bytes	value = cell->value;
 	int			i = wanted->index;
 
 	if (i < 0)
@@ -218,10 +214,10 @@ decode_missing(HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	for (int i = 0; i < decoder->nwanted; i++)
 	{
-		rc_cell		cell = {.value = decoder->wanted[i].column->missing};
+		rc_bytes	missing = decoder->wanted[i].column->missing;
 
-		if (cell.value.data != NULL)
-			htable_shape_decode_cell(decoder, &decoder->wanted[i], &cell, slot);
+		if (missing.data != NULL)
+			htable_shape_decode_cell(decoder, &decoder->wanted[i], missing, slot);
 	}
 }
 
@@ -253,7 +249,7 @@ htable_shape_row_store(HtableDecoder *decoder, TupleTableSlot *slot)
 		if (place < 0)
 			continue;
 		do
-			htable_shape_decode_cell(decoder, &decoder->wanted[place], cell, slot);
+			htable_shape_decode_cell(decoder, &decoder->wanted[place], cell->value, slot);
 		while (unlikely(decoder->wanted[place++].is_shared));
 		guess = place;
 	}

@@ -20,7 +20,7 @@ extern bool htable_shape_decode_key(HtableDecoder *decoder, TupleTableSlot *slot
 extern void htable_shape_versions_load(HtableDecoder *decoder);
 extern void htable_shape_store_as_of(const HtableDecoder *decoder, TupleTableSlot *slot);
 extern void htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted *wanted,
-									 const rc_cell *cell, TupleTableSlot *slot);
+									 rc_bytes value, TupleTableSlot *slot);
 extern int	htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell);
 
 /* These set decoder->misread_time if a time is implausible. */

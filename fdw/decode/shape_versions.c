@@ -86,7 +86,7 @@ store_cell(HtableDecoder *decoder, const HtableVersion *version, TupleTableSlot 
 	if (place < 0)
 		return;
 	do
-		htable_shape_decode_cell(decoder, &decoder->wanted[place], cell, slot);
+		htable_shape_decode_cell(decoder, &decoder->wanted[place], cell->value, slot);
 	while (decoder->wanted[place++].is_shared);
 }
 
@@ -99,10 +99,7 @@ htable_shape_versions_store(HtableDecoder *decoder, TupleTableSlot *slot)
 		return false;
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
 	if (!htable_shape_decode_key(decoder, slot))
-	{
-		decoder->next_version = decoder->nversions;
 		return false;
-	}
 	timestamp = decoder->versions[decoder->next_version].timestamp;
 	if (decoder->want_timestamp)
 		htable_shape_store_timestamp(decoder, timestamp, slot);

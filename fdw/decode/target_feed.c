@@ -15,7 +15,6 @@ find_cell(const HtableTargetRel *target, const rc_cell *cell, int *guess)
 	for (int i = *guess; i < target->ncells; i++)
 	{
 		const HtableTargetCell *kept = &target->cells[i];
-		int			cmp;
 
 		if (rc_bytes_equal(kept->qualifier, cell->qualifier) &&
 			rc_bytes_equal(kept->family, cell->family))
@@ -23,8 +22,7 @@ find_cell(const HtableTargetRel *target, const rc_cell *cell, int *guess)
 			*guess = i + 1;
 			return kept;
 		}
-		cmp = htable_bytes_compare(kept->family, cell->family);
-		if (cmp > 0 || (cmp == 0 && htable_bytes_compare(kept->qualifier, cell->qualifier) > 0))
+		if (htable_name_compare(kept->family, kept->qualifier, cell->family, cell->qualifier) > 0)
 			break;
 		*guess = i + 1;
 	}
