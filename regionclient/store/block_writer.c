@@ -134,8 +134,7 @@ append_compressed_stream(rc_block_writer *blocks, rc_bytes plain)
 	if (plain.len == 0)
 		rc_buf_put_u32(&blocks->ready, 0);
 	for (size_t at = 0; at < plain.len; at += CODEC_CHUNK_SIZE)
-		if (!append_compressed_chunk(blocks, (const char *) plain.data + at,
-									 plain.len - at < CODEC_CHUNK_SIZE ? plain.len - at : CODEC_CHUNK_SIZE))
+		if (!append_compressed_chunk(blocks, (const char *) plain.data + at, rc_min(plain.len - at, CODEC_CHUNK_SIZE)))
 			return false;
 	return !blocks->ready.failed;
 }
@@ -173,9 +172,7 @@ add_header_and_checksums(rc_block_writer *blocks, rc_block_kind kind, size_t sta
 	rc_store_u32(header + HEADER_CHUNK_SIZE_OFFSET, BYTES_PER_CHECKSUM);
 	rc_store_u32(header + HEADER_CHECKSUMMED_SIZE_OFFSET, (uint32_t) checked);
 	for (size_t at = 0; at < checked; at += BYTES_PER_CHECKSUM, sum += sizeof(uint32_t))
-		rc_store_u32(sum,
-					 (uint32_t) crc32(0, header + at,
-									  (uInt) (checked - at < BYTES_PER_CHECKSUM ? checked - at : BYTES_PER_CHECKSUM)));
+		rc_store_u32(sum, (uint32_t) crc32(0, header + at, (uInt) rc_min(checked - at, BYTES_PER_CHECKSUM)));
 	blocks->ready.len += sums_size;
 	return true;
 }

@@ -40,9 +40,7 @@ rc_bloom_writer_is_full(const rc_bloom_writer *bloom)
 static bool
 begin_bloom_chunk(rc_bloom_writer *bloom, rc_bytes row)
 {
-	rc_buf_reset(&bloom->first_row);
-	rc_buf_put(&bloom->first_row, row.data, row.len);
-	if (bloom->first_row.failed || rc_buf_reserve(&bloom->bits, BLOOM_CHUNK_BYTES) == NULL)
+	if (!rc_buf_set(&bloom->first_row, row) || rc_buf_reserve(&bloom->bits, BLOOM_CHUNK_BYTES) == NULL)
 		return false;
 	memset(bloom->bits.data, 0, BLOOM_CHUNK_BYTES);
 	bloom->bits.len = BLOOM_CHUNK_BYTES;

@@ -163,8 +163,7 @@ decode_next_cell(block_decoder *d, rc_buf *out)
 	}
 	if (!same_value)
 		d->value = rc_reader_bytes(&d->in, value_len);
-	if (d->value.len > 0)
-		memcpy(key + key_len, d->value.data, d->value.len);
+	rc_bytes_append(key + key_len, d->value);
 	out->len += RC_CELL_HEADER_SIZE + key_len + value_len;
 	return !d->in.failed;
 }

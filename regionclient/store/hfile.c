@@ -178,8 +178,7 @@ parse_block_into_cache_entry(rc_hfile *file, const rc_block *block, rc_part_pars
 	if (part == NULL)
 		return rc_no_memory(err);
 	part->magic = block->magic;
-	if (block->data.len > 0)
-		memcpy(part->memory.data, block->data.data, block->data.len);
+	rc_bytes_append(part->memory.data, block->data);
 	good = parse(file, part);
 	if (good && !part->entries.failed)
 	{

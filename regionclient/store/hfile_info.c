@@ -49,12 +49,6 @@ find_file_info_number(rc_bytes pairs, const char *name)
 	return number;
 }
 
-static bool
-consume_magic(rc_reader *r, const char *magic)
-{
-	return rc_bytes_equal(rc_reader_bytes(r, strlen(magic)), rc_bytes_cstr(magic));
-}
-
 /* Sets the file's sequence ID, and whether and when it was written for a bulk load, from its name and file info. */
 static void
 set_sequence_id(rc_hfile *file, rc_bytes pairs)
@@ -85,7 +79,7 @@ parse_file_info_block(rc_hfile *file, const rc_block *info, rc_error *err)
 	bool		has_times;
 
 	rc_reader_init(&r, info->data);
-	r.failed |= !consume_magic(&r, MAGIC_PROTOBUF);
+	r.failed |= !rc_reader_skip_if_next(&r, MAGIC_PROTOBUF);
 	pairs = rc_reader_delimited(&r);
 	if (r.failed || !rc_field_find_bytes(pairs, FILE_INFO_PAIR_FIELD, &value))
 		return rc_store_damaged_file_error(err, file->path, "its file info is malformed");
@@ -135,7 +129,7 @@ read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 							major, file->scratch.data[len - 4]);
 	rc_reader_init(&r, rc_buf_bytes(&file->scratch));
 	rc_reader_bytes(&r, major == 2 ? len - V2_TRAILER_BYTES : 0);
-	r.failed |= !consume_magic(&r, MAGIC_TRAILER);
+	r.failed |= !rc_reader_skip_if_next(&r, MAGIC_TRAILER);
 	*message = rc_reader_delimited(&r);
 	return (major == 2 || major == 3) && !r.failed ? RC_OK :
 		rc_store_damaged_file_error(err, file->path, "it does not end as a store file does");
@@ -201,8 +195,7 @@ copy_metadata_to_cache_entry(rc_hfile *file, rc_error *err)
 	copy = RC_ITEMS(file->info->memory, rc_hfile_metadata);
 	*copy = file->facts;
 	copy->last_row.data = (const uint8_t *) (copy + 1);
-	if (last_row.len > 0)
-		memcpy(copy + 1, last_row.data, last_row.len);
+	rc_bytes_append((uint8_t *) (copy + 1), last_row);
 	memcpy(copy->version, rc_file_known_status(file->handle)->version, RC_FILE_VERSION_SIZE);
 	return RC_OK;
 }

@@ -183,14 +183,6 @@ rc_hfile_writer_close(rc_hfile_writer *writer)
 
 /* ----- keys ----- */
 
-static inline uint8_t *
-copy_bytes(uint8_t *to, const uint8_t *from, size_t len)
-{
-	if (len > 0)
-		memcpy(to, from, len);
-	return to + len;
-}
-
 static inline size_t
 shared_prefix_length(const uint8_t *a, const uint8_t *b, size_t limit)
 {
@@ -232,9 +224,9 @@ build_cell_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
 	if ((to = rc_buf_reserve(&writer->key, len)) == NULL)
 		return false;
 	rc_store_u16(to, (uint16_t) row.len);
-	to = copy_bytes(to + KEY_ROW_OFFSET, row.data, row.len);
-	to = copy_bytes(to, writer->family, family_bytes_in_key(writer));
-	to = copy_bytes(to, cell->qualifier.data, cell->qualifier.len);
+	to = rc_bytes_append(to + KEY_ROW_OFFSET, row);
+	to = rc_bytes_append(to, rc_bytes_of(writer->family, family_bytes_in_key(writer)));
+	to = rc_bytes_append(to, cell->qualifier);
 	rc_store_u64(to, cell->timestamp);
 	to[KEY_TIME_AND_TYPE_BYTES - 1] = cell->type;
 	writer->key.len = len;
@@ -331,8 +323,8 @@ static uint8_t *
 store_unencoded_cell(const rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
 	rc_store_u64(to, (uint64_t) writer->key.len << 32 | value.len);
-	to = copy_bytes(to + RC_CELL_HEADER_SIZE, writer->key.data, writer->key.len);
-	return copy_bytes(to, value.data, value.len);
+	to = rc_bytes_append(to + RC_CELL_HEADER_SIZE, rc_buf_bytes(&writer->key));
+	return rc_bytes_append(to, value);
 }
 
 static uint8_t *
@@ -340,7 +332,7 @@ store_encoded_value(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
 	writer->last_value_at = (size_t) (to - writer->block.data);
 	writer->last_value_len = value.len;
-	return copy_bytes(to, value.data, value.len);
+	return rc_bytes_append(to, value);
 }
 
 /* Stores the first cell of an encoded block, which has no flags and shares no prefix. */
@@ -351,7 +343,7 @@ store_first_encoded_cell(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 	to = store_varint(to, writer->key.len);
 	to = store_varint(to, value.len);
 	to = store_varint(to, 0);
-	return store_encoded_value(writer, copy_bytes(to, writer->key.data, writer->key.len), value);
+	return store_encoded_value(writer, rc_bytes_append(to, rc_buf_bytes(&writer->key)), value);
 }
 
 /* Stores the row and qualifier, without the prefix shared with the previous key.  The family is never repeated. */
@@ -366,10 +358,10 @@ store_row_and_qualifier(const rc_hfile_writer *writer, uint8_t *to)
 	to = store_varint(to, at);
 	if (at < row_end)
 	{
-		to = copy_bytes(to, key->data + at, row_end - at);
+		to = rc_bytes_append(to, rc_bytes_of(key->data + at, row_end - at));
 		at = row_end + family_bytes_in_key(writer);
 	}
-	return copy_bytes(to, key->data + at, key->len - KEY_TIME_AND_TYPE_BYTES - at);
+	return rc_bytes_append(to, rc_bytes_of(key->data + at, key->len - KEY_TIME_AND_TYPE_BYTES - at));
 }
 
 /* Stores a later cell of an encoded block as its difference from the previous cell. */
@@ -384,6 +376,7 @@ store_cell_as_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 	int			same = (writer->key.len == writer->last_key.len ? DIFF_FLAG_SAME_KEY_LENGTH : 0) |
 		(value.len == writer->last_value_len ? DIFF_FLAG_SAME_VALUE_LENGTH : 0) |
 		(tail[KEY_TIME_AND_TYPE_BYTES - 1] == last_tail[KEY_TIME_AND_TYPE_BYTES - 1] ? DIFF_FLAG_SAME_TYPE : 0);
+	size_t		tail_len = same & DIFF_FLAG_SAME_TYPE ? KEY_TIME_AND_TYPE_BYTES - 1 : KEY_TIME_AND_TYPE_BYTES;
 
 	*to++ = (uint8_t) ((size_t) same << FAST_DIFF_FLAG_SHIFT | (same_value ? FAST_DIFF_FLAG_SAME_VALUE : 0) |
 					   shared_time);
@@ -392,8 +385,7 @@ store_cell_as_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 	if (!(same & DIFF_FLAG_SAME_VALUE_LENGTH))
 		to = store_varint(to, value.len);
 	to = store_row_and_qualifier(writer, to);
-	to = copy_bytes(to, tail + shared_time,
-					(same & DIFF_FLAG_SAME_TYPE ? KEY_TIME_AND_TYPE_BYTES - 1 : KEY_TIME_AND_TYPE_BYTES) - shared_time);
+	to = rc_bytes_append(to, rc_bytes_of(tail + shared_time, tail_len - shared_time));
 	return same_value ? to : store_encoded_value(writer, to, value);
 }
 
@@ -455,10 +447,8 @@ update_file_statistics(rc_hfile_writer *writer, const rc_cell *cell)
 	writer->key_bytes += writer->key.len;
 	writer->value_bytes += cell->value.len;
 	writer->family_markers += cell->type == RC_CELL_DELETE_FAMILY || cell->type == RC_CELL_DELETE_FAMILY_VERSION;
-	if (affects_from < writer->oldest)
-		writer->oldest = affects_from;
-	if (cell->timestamp > writer->newest)
-		writer->newest = cell->timestamp;
+	writer->oldest = rc_min(writer->oldest, affects_from);
+	writer->newest = rc_max(writer->newest, cell->timestamp);
 	if (cell->type == RC_CELL_PUT && cell->timestamp < writer->earliest_put)
 		writer->earliest_put = cell->timestamp;
 }
@@ -519,11 +509,7 @@ rc_hfile_writer_take_output(rc_hfile_writer *writer)
 static void
 put_file_info_entry(rc_buf *out, const char *name, rc_bytes value)
 {
-	size_t		pair = rc_field_begin(out, FILE_INFO_PAIR_FIELD);
-
-	rc_field_put_bytes(out, FILE_INFO_NAME_FIELD, rc_bytes_cstr(name));
-	rc_field_put_bytes(out, FILE_INFO_VALUE_FIELD, value);
-	rc_field_end(out, pair);
+	rc_field_put_pair(out, FILE_INFO_PAIR_FIELD, rc_bytes_cstr(name), value);
 }
 
 /* Appends a file info entry with an integer.  `size` is the width of its Java type in bytes. */

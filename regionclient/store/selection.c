@@ -76,10 +76,7 @@ copy_and_sort_columns(const rc_snapshot *snapshot, const rc_read *read, rc_colum
 		if (f == desc->nfamilies && !snapshot->estimates_only)
 			return rc_error_set(err, RC_FAMILY_MISSING, "Column family %.*s does not exist", RC_TEXT(c->family));
 		columns[i] = (rc_column) {f < desc->nfamilies ? desc->families[f].name : rc_bytes_cstr(""),
-		rc_bytes_of(bytes, c->qualifier.len), c->any_qualifier};
-		if (c->qualifier.len > 0)
-			memcpy(bytes, c->qualifier.data, c->qualifier.len);
-		bytes += c->qualifier.len;
+		rc_bytes_place(&bytes, c->qualifier), c->any_qualifier};
 	}
 	qsort(columns, read->ncolumns, sizeof(rc_column), compare_columns_by_name);
 	return RC_OK;
@@ -224,8 +221,7 @@ rc_selection_prefetch_files(const rc_selection *selection, size_t region, bool f
 				continue;
 			head = head < files[i].size ? head : files[i].size;
 			rc_hfile_prefetch(selection->snapshot, in, &files[i], head);
-			bytes += head > RC_MAX_PREFETCHED_BYTES / RC_MAX_PREFETCHED_FILES ?
-				head : RC_MAX_PREFETCHED_BYTES / RC_MAX_PREFETCHED_FILES;
+			bytes += rc_max(head, RC_MAX_PREFETCHED_BYTES / RC_MAX_PREFETCHED_FILES);
 		}
 	return bytes;
 }
