@@ -170,8 +170,7 @@ on_upload(void *ctx, uint8_t *to, size_t *len)
 	rc_exchange *exchange = &transfer->exchange;
 
 	RC_ASSERT(exchange->sent <= exchange->body_size);
-	if (*len > exchange->body_size - exchange->sent)
-		*len = exchange->body_size - exchange->sent;
+	*len = rc_min(*len, exchange->body_size - exchange->sent);
 	if (*len == 0)
 		return true;
 	if (exchange->text.len > 0)

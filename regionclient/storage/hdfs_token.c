@@ -46,8 +46,8 @@ rc_hdfs_add_negotiate_header(rc_transfer *transfer, rc_error *err)
 	return RC_OK;
 }
 
-static void
-close_token_transfer(rc_hdfs_state *hdfs)
+void
+rc_hdfs_stop_token_request(rc_hdfs_state *hdfs)
 {
 	rc_transfer *transfer = hdfs->token_transfer;
 
@@ -64,11 +64,11 @@ rc_hdfs_ensure_token(rc_transfer *transfer, rc_error *err)
 	if (status != RC_OK && status != RC_AGAIN && transfer->awaited)
 	{
 		*err = hdfs->token_transfer->error;
-		close_token_transfer(hdfs);
+		rc_hdfs_stop_token_request(hdfs);
 		return transfer->status = status;
 	}
 	if (status == RC_OK)
-		close_token_transfer(hdfs);
+		rc_hdfs_stop_token_request(hdfs);
 	if (hdfs->token.len > 0)
 		return RC_OK;
 	if (!transfer->awaited)
@@ -80,13 +80,6 @@ rc_hdfs_ensure_token(rc_transfer *transfer, rc_error *err)
 	/* Restart this transfer's timeout, so that the token's transfer times out first and reports the cause. */
 	transfer->progress_at = rc_client_now(transfer->file->storage->client);
 	return RC_AGAIN;
-}
-
-void
-rc_hdfs_stop_token_request(rc_storage *storage)
-{
-	if (storage->hdfs.token_transfer != NULL)
-		close_token_transfer(&storage->hdfs);
 }
 
 bool

@@ -172,8 +172,7 @@ static rc_status
 write_next_chunk(rc_transfer *transfer, int fd, rc_error *err)
 {
 	rc_buf	   *bytes = &transfer->parts;
-	size_t		len = transfer->size - transfer->written < WRITE_CHUNK_BYTES ? transfer->size - transfer->written :
-		WRITE_CHUNK_BYTES;
+	size_t		len = rc_min(transfer->size - transfer->written, WRITE_CHUNK_BYTES);
 	ssize_t		n;
 
 	if (rc_buf_reserve(bytes, len + 1) == NULL)

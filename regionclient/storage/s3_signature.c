@@ -51,15 +51,6 @@ digest_to_hex(const uint8_t *digest, char *text)
 	return text;
 }
 
-static const char *
-sha256_as_hex(rc_bytes bytes, char *text)
-{
-	uint8_t		digest[SHA256_DIGEST_LENGTH];
-
-	sha256(bytes, rc_bytes_cstr(""), digest);
-	return digest_to_hex(digest, text);
-}
-
 /* Intermediate values of a signature. */
 typedef struct signature_parts
 {
@@ -146,13 +137,13 @@ rc_s3_sign(rc_exchange *exchange, const rc_s3_keys *keys, const char *region, in
 	strftime(s.time, sizeof(s.time), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &parts));
 	snprintf(s.scope, sizeof(s.scope), "%.8s/%s/s3/aws4_request", s.time, region);
 	s.content = exchange->body_size > exchange->text.len ? "UNSIGNED-PAYLOAD" :
-		sha256_as_hex(rc_buf_bytes(&exchange->text), content);
+		SHA256Data(exchange->text.data, exchange->text.len, content);
 	rc_exchange_add_header(exchange, "x-amz-content-sha256", s.content);
 	rc_exchange_add_header(exchange, "x-amz-date", s.time);
 	if (keys->session.len > 0)
 		rc_exchange_add_header(exchange, "x-amz-security-token", (const char *) keys->session.data);
 	append_canonical_request(&text, exchange, &s);
-	sha256_as_hex(rc_buf_bytes(&text), hex);
+	SHA256Data(text.data, text.len, hex);
 	derive_signing_key(keys, s.scope, &text, digest);
 	rc_text_append(&text, SIGNATURE_ALGORITHM "\n%s\n%s\n%s", s.time, s.scope, hex);
 	hmac_sha256(rc_bytes_of(digest, sizeof(digest)), rc_buf_bytes(&text), digest);

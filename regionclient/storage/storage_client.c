@@ -46,7 +46,7 @@ rc_storage_cancel_unneeded_login(rc_storage *storage)
 	for (const rc_transfer *transfer = storage->running; transfer != NULL; transfer = transfer->next)
 		if (transfer != storage->hdfs.token_transfer && transfer->awaited)
 			return;
-	rc_hdfs_stop_token_request(storage);
+	rc_hdfs_stop_token_request(&storage->hdfs);
 	rc_s3_stop_credential_process(storage);
 }
 

@@ -295,7 +295,7 @@ extern rc_status rc_hdfs_ensure_token(rc_transfer *transfer, rc_error *err);
 extern rc_status rc_hdfs_add_negotiate_header(rc_transfer *transfer, rc_error *err);
 
 /* Ends the request for a token, if there is one. */
-extern void rc_hdfs_stop_token_request(rc_storage *storage);
+extern void rc_hdfs_stop_token_request(rc_hdfs_state *hdfs);
 
 /* ----- s3_headers.c ----- */
 
