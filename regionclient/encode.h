@@ -80,11 +80,7 @@ extern bool rc_ordered_get_int64(rc_bytes in, int64_t *value);
 extern bool rc_ordered_get_float(rc_bytes in, float *value);
 extern bool rc_ordered_get_double(rc_bytes in, double *value);
 
-/*
- * Strings.  `out` needs text.len + 2 bytes; writing fails if the text contains a zero byte.  On reading, *text points
- * into `in`, and is not validated as UTF-8.
- */
-extern bool rc_ordered_put_string(uint8_t *out, rc_bytes text);
+/* Reads a string.  *text points into `in`, and is not validated as UTF-8. */
 extern bool rc_ordered_get_string(rc_bytes in, rc_bytes *text);
 
 /*

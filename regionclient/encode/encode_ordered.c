@@ -291,18 +291,6 @@ rc_ordered_get_double(rc_bytes in, double *value)
 
 /* ---- strings and blobs ---- */
 
-bool
-rc_ordered_put_string(uint8_t *out, rc_bytes text)
-{
-	if (text.len > 0 && memchr(text.data, 0, text.len) != NULL)
-		return false;
-	out[0] = RC_ORDERED_STRING;
-	if (text.len > 0)
-		memcpy(out + 1, text.data, text.len);
-	out[1 + text.len] = 0;
-	return true;
-}
-
 /* What stands between the header and the only zero byte, which is the last. */
 static bool
 get_terminated(rc_bytes in, rc_bytes *body)
@@ -409,18 +397,13 @@ put_varuint(uint8_t *out, uint32_t value, uint8_t mask)
 		out[1] = (uint8_t) ((value - 240) % 256);
 		len = 2;
 	}
-	else if (value <= 67823)
+	else
 	{
+		/* no exponent of a numeric needs a longer form */
+		RC_ASSERT(value <= 67823);
 		out[0] = 249;
 		rc_store_u16(out + 1, (uint16_t) (value - 2288));
 		len = 3;
-	}
-	else
-	{
-		/* no exponent of a numeric is that large */
-		out[0] = 251;
-		rc_store_u32(out + 1, value);
-		len = 5;
 	}
 	for (size_t i = 0; i < len; i++)
 		out[i] ^= mask;

@@ -137,9 +137,7 @@ row_holds(const char *type, const char *input, bool descending, rc_bytes b)
 	if (strcmp(type, "numeric") == 0)
 		return decimal_reads(b, plain_digits(input)) && decimal_makes(plain_digits(input), b);
 	if (strcmp(type, "string") == 0)
-		return rc_ordered_put_string(out, rc_bytes_cstr(input)) &&
-			memcmp(out, b.data, b.len) == 0 &&
-			rc_ordered_get_string(b, &view) && rc_bytes_equal(view, rc_bytes_cstr(input));
+		return rc_ordered_get_string(b, &view) && rc_bytes_equal(view, rc_bytes_cstr(input));
 	return blob_holds(type, input, descending, b);
 }
 
@@ -297,16 +295,6 @@ test_names(void)
 	ok(good, "a header names its type in either order");
 	ok(rc_ordered_name(0x00, &descending) == NULL && rc_ordered_name(0x25, &descending) == NULL &&
 	   rc_ordered_name('a', &descending) == NULL, "other bytes are no header");
-}
-
-static void
-test_strings(void)
-{
-	uint8_t		out[8];
-
-	ok(!rc_ordered_put_string(out, rc_bytes_of("a\0b", 3)), "a zero byte cannot be written in a string");
-	ok(rc_ordered_put_string(out, rc_bytes_of(NULL, 0)) && memcmp(out, "\x34", 2) == 0,
-	   "the empty string is header and end");
 }
 
 static void
@@ -524,26 +512,20 @@ test_float_order(void)
 
 /* Up to 6 bytes of few kinds, so that many are prefixes of others. */
 static rc_bytes
-random_blob(uint8_t *data, bool zeros)
+random_blob(uint8_t *data)
 {
 	static const uint8_t some[] = {0x01, 0x00, 0x7f, 0x80, 0xff};
 	size_t		len = next_random() % 7;
 
 	for (size_t i = 0; i < len; i++)
-	{
 		data[i] = some[next_random() % 5];
-		if (data[i] == 0 && !zeros)
-			data[i] = 0xfe;
-	}
 	return rc_bytes_of(data, len);
 }
 
 static void
 test_bytes_order(void)
 {
-	bool		strings = true;
 	bool		blobs = true;
-	bool		flipped = true;
 	bool		returned = true;
 
 	uint8_t		data[2][8];
@@ -554,8 +536,8 @@ test_bytes_order(void)
 		uint8_t		y[16];
 		uint8_t		back[16];
 		size_t		len;
-		rc_bytes	a = random_blob(data[0], true);
-		rc_bytes	b = random_blob(data[1], true);
+		rc_bytes	a = random_blob(data[0]);
+		rc_bytes	b = random_blob(data[1]);
 		int			cmp = sign_of(rc_bytes_compare(a, b));
 		rc_bytes	p = rc_bytes_of(x, rc_ordered_put_blob(x, a));
 		rc_bytes	q = rc_bytes_of(y, rc_ordered_put_blob(y, b));
@@ -563,20 +545,7 @@ test_bytes_order(void)
 		returned = returned && rc_ordered_get_blob(p, back, &len) &&
 			rc_bytes_equal(rc_bytes_of(back, len), a);
 		blobs = blobs && rc_bytes_equal(p, q) == (cmp == 0);
-
-		a = random_blob(data[0], false);
-		b = random_blob(data[1], false);
-		cmp = sign_of(rc_bytes_compare(a, b));
-		p = rc_bytes_of(x, a.len + 2);
-		q = rc_bytes_of(y, b.len + 2);
-		strings = strings && rc_ordered_put_string(x, a) && rc_ordered_put_string(y, b) &&
-			sign_of(rc_bytes_compare(p, q)) == cmp;
-		rc_ordered_flip(x, p.len);
-		rc_ordered_flip(y, q.len);
-		flipped = flipped && sign_of(rc_bytes_compare(p, q)) == -cmp;
 	}
-	ok(strings, "strings sort as their bytes do");
-	ok(flipped, "and the other way round when flipped");
 	ok(blobs, "blobs are equal when their bytes are");
 	ok(returned, "and come back as they were");
 	ok(rc_ordered_put_blob(data[0], rc_bytes_of("\x01", 1)) == 3 &&
@@ -698,7 +667,6 @@ main(int argc, char **argv)
 	test_vectors();
 	test_second_forms();
 	test_names();
-	test_strings();
 	test_special_floats();
 	test_numeric_forms();
 	test_numeric_refusals();

@@ -74,8 +74,8 @@ check_bytes(rc_bytes in)
 
 	if (rc_ordered_get_string(in, &text))
 	{
-		must(text.len + 2 == in.len && rc_ordered_put_string(out, text));
-		must(memcmp(out, in.data, in.len) == 0);
+		must(text.len + 2 == in.len && text.data == in.data + 1 && in.data[0] == RC_ORDERED_STRING);
+		must(memchr(text.data, 0, text.len + 1) == text.data + text.len);
 	}
 	if (rc_ordered_get_blob(in, blob, &len))
 	{
