@@ -110,12 +110,6 @@ rc_avro_file_is_at_block_end(const rc_avro_file *file)
 
 /* ---- numbers and runs ---- */
 
-static rc_status
-damaged_file_error(rc_error *err, const char *fault)
-{
-	return rc_error_set(err, RC_FILE_DAMAGED, "%s", fault);
-}
-
 static rc_bytes
 consume_input_bytes(rc_bytes *input, size_t len)
 {
@@ -133,7 +127,7 @@ read_varint(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
 		uint8_t		byte = *consume_input_bytes(input, 1).data;
 
 		if (file->shift == RC_AVRO_VARINT_MAX_SHIFT && byte > 1)
-			return damaged_file_error(err, "a number has more than 64 bits");
+			return rc_error_set(err, RC_FILE_DAMAGED, "a number has more than 64 bits");
 		file->bits |= (uint64_t) (byte & 0x7F) << file->shift;
 		file->shift += 7;
 		if (byte < 0x80)
@@ -157,7 +151,7 @@ read_byte_string_length(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	if (size < 0)
-		return damaged_file_error(err, "a length is negative");
+		return rc_error_set(err, RC_FILE_DAMAGED, "a length is negative");
 	if ((uint64_t) size > file->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "the header or a block has more than %zu bytes", file->limit);
 	file->run_size = (size_t) size;
@@ -247,7 +241,7 @@ apply_metadata_value(rc_avro_file *file, rc_bytes value, rc_error *err)
 	if (file->entry != SCHEMA_ENTRY)
 		return RC_OK;
 	if (file->schema != NULL)
-		return damaged_file_error(err, "the header has two schemas");
+		return rc_error_set(err, RC_FILE_DAMAGED, "the header has two schemas");
 	return rc_avro_schema_parse(file->host, value, &file->schema, err);
 }
 
@@ -265,7 +259,7 @@ read_header_byte_string(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	if (file->state == AT_KEY)
 		file->entry = metadata_kind_of_key(run);
 	else if (file->schema == NULL)
-		return damaged_file_error(err, "the header has no schema");
+		return rc_error_set(err, RC_FILE_DAMAGED, "the header has no schema");
 	else
 		memcpy(file->sync, run.data, SYNC_MARKER_SIZE);
 	file->state++;
@@ -324,9 +318,9 @@ decompress_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
 	block->count = file->count;
 	block->data = file->block_data;
 	if (block->count < 0)
-		return damaged_file_error(err, "a block has a negative count of records");
+		return rc_error_set(err, RC_FILE_DAMAGED, "a block has a negative count of records");
 	if (block->count > (int64_t) block->data.len + RC_AVRO_MAX_ZERO_SIZE_VALUES)
-		return damaged_file_error(err, "a block counts more records than it can hold");
+		return rc_error_set(err, RC_FILE_DAMAGED, "a block counts more records than it can hold");
 	file->state = AT_BLOCK_COUNT;
 	return RC_OK;
 }
@@ -353,6 +347,6 @@ rc_avro_file_read_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *bloc
 		return status;
 	file->block_data = consume_input_bytes(&run, file->run_size);
 	if (memcmp(run.data, file->sync, SYNC_MARKER_SIZE) != 0)
-		return damaged_file_error(err, "a block does not end with the sync marker of the file");
+		return rc_error_set(err, RC_FILE_DAMAGED, "a block does not end with the sync marker of the file");
 	return decompress_block(file, block, err);
 }

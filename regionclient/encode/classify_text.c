@@ -71,12 +71,6 @@ consume_fixed_width_number(rc_bytes *rest, int digits, int greatest)
 	return number <= greatest ? number : -1;
 }
 
-static bool
-value_equals_word(rc_bytes value, const char *word)
-{
-	return consume_literal(&value, word) && value.len == 0;
-}
-
 static void
 set_type_and_format(rc_value_class *found, rc_value_type type, const char *format)
 {
@@ -151,8 +145,7 @@ is_java_double(rc_bytes value)
 	rc_bytes	rest = value;
 	int			digits = 0;
 
-	if (value_equals_word(value, "NaN") || value_equals_word(value, "Infinity") ||
-		value_equals_word(value, "-Infinity"))
+	if (rc_bytes_is(value, "NaN") || rc_bytes_is(value, "Infinity") || rc_bytes_is(value, "-Infinity"))
 		return true;
 	if (consume_decimal(&rest) <= 0)
 		return false;
@@ -325,7 +318,7 @@ infer_timestamp_type_from_text(const rc_value_set *set, rc_value_class *found)
 static bool
 is_boolean(rc_bytes value)
 {
-	return value_equals_word(value, "true") || value_equals_word(value, "false");
+	return rc_bytes_is(value, "true") || rc_bytes_is(value, "false");
 }
 
 static bool

@@ -41,13 +41,6 @@ typedef struct writer
 	rc_buf		offsets;		/* 4 bytes each, for now */
 } writer;
 
-static void
-writer_init(writer *w, const rc_host *host)
-{
-	rc_buf_init(&w->values, host);
-	rc_buf_init(&w->offsets, host);
-}
-
 /* The next element begins here. */
 static void
 put_offset(writer *w, bool absent)
@@ -144,7 +137,7 @@ rc_status
 rc_phoenix_array_write(const rc_host *host, const rc_bytes *elements, size_t n, size_t width,
 					   bool descending, rc_bytes *out)
 {
-	writer		w;
+	writer		w = {.values.host = host,.offsets.host = host};
 	uint8_t		separator = descending ? 0xff : 0;
 	size_t		nulls = 0;
 	rc_status	status = RC_OK;
@@ -155,7 +148,6 @@ rc_phoenix_array_write(const rc_host *host, const rc_bytes *elements, size_t n, 
 	if (width > 0)
 		return write_fixed(host, elements, n, width, descending, out);
 
-	writer_init(&w, host);
 	for (size_t i = 0; i < n && status == RC_OK; i++)
 	{
 		rc_bytes	value = elements[i];
@@ -182,9 +174,8 @@ rc_phoenix_array_write(const rc_host *host, const rc_bytes *elements, size_t n, 
 rc_status
 rc_phoenix_row_write(const rc_host *host, const rc_bytes *elements, size_t n, rc_bytes *out)
 {
-	writer		w;
+	writer		w = {.values.host = host,.offsets.host = host};
 
-	writer_init(&w, host);
 	/* element 0 is no column: it lets every place but its own be negative */
 	put_offset(&w, false);
 	rc_buf_put_u8(&w.values, 'x');
