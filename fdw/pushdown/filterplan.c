@@ -110,14 +110,6 @@ htable_filterplan_null_state(const HtableColumn *column, bool is_null)
 
 /* ---- making tests ---- */
 
-static rc_bytes
-wire_bytes(HtableBytes bytes)
-{
-	rc_bytes	wire = {bytes.data, bytes.len};
-
-	return wire;
-}
-
 /* The cell is there, and is not NULL. */
 static HtableTest *
 test_value_exists(const HtableColumn *column)
@@ -145,34 +137,18 @@ test_ranges(const HtableColumn *column, const HtableRangeSet *set)
 
 		if (htable_range_is_point(range))
 		{
-			tests = lappend(tests, test_compare(column, RC_EQUAL, wire_bytes(range->lower)));
+			tests = lappend(tests, test_compare(column, RC_EQUAL, range->lower));
 			continue;
 		}
 		if (range->lower.len == 0)
 			lower = test_value_exists(column);
 		else
-			lower = test_compare(column, range->lower_inclusive ? RC_GREATER_OR_EQUAL : RC_GREATER,
-								 wire_bytes(range->lower));
+			lower = test_compare(column, range->lower_inclusive ? RC_GREATER_OR_EQUAL : RC_GREATER, range->lower);
 		if (range->has_upper)
-			upper = test_compare(column, range->upper_inclusive ? RC_LESS_OR_EQUAL : RC_LESS,
-								 wire_bytes(range->upper));
+			upper = test_compare(column, range->upper_inclusive ? RC_LESS_OR_EQUAL : RC_LESS, range->upper);
 		tests = lappend(tests, test_join(TEST_ALL, list_make2(lower, upper)));
 	}
 	return test_join(TEST_ONE, tests);
-}
-
-/* The bytes that a value has in cells of the column. */
-static rc_bytes
-encoded_value(const HtableColumn *column, Datum value)
-{
-	StringInfoData buf;
-	rc_bytes	bytes;
-
-	initStringInfo(&buf);
-	column->codec->encode_bound(column->codec, value, &buf);
-	bytes.data = (const uint8_t *) buf.data;
-	bytes.len = buf.len;
-	return bytes;
 }
 
 static rc_compare
@@ -218,7 +194,7 @@ test_value(const HtableColumn *column, HtableCompare op, Datum value, Oid type)
 {
 	value = htable_pushdown_own(column, &op, value, type);
 	if (column->codec->key_order == HTABLE_KEY_BYTES)
-		return test_bytes(column, wire_compare(op), encoded_value(column, value));
+		return test_bytes(column, wire_compare(op), htable_pushdown_bytes(column, value));
 	return test_ranges(column, htable_pushdown_compare(column, op, value, type));
 }
 
@@ -230,7 +206,7 @@ test_differs(const HtableColumn *column, Datum value, Oid type)
 	List	   *tests = list_make1(test_value_exists(column));
 
 	if (column->codec->key_order == HTABLE_KEY_BYTES)
-		return test_bytes(column, RC_NOT_EQUAL, encoded_value(column, value));
+		return test_bytes(column, RC_NOT_EQUAL, htable_pushdown_bytes(column, value));
 	equal = htable_pushdown_compare(column, HTABLE_EQ, value, type);
 	for (int i = 0; i < equal->nranges; i++)
 	{
@@ -242,7 +218,7 @@ test_differs(const HtableColumn *column, Datum value, Oid type)
 										test_value(column, HTABLE_GT, value, type)));
 		if (i == 0)
 			tests = NIL;		/* such a test needs the cell as well */
-		tests = lappend(tests, test_bytes(column, RC_NOT_EQUAL, wire_bytes(range->lower)));
+		tests = lappend(tests, test_bytes(column, RC_NOT_EQUAL, range->lower));
 	}
 	return test_join(TEST_ALL, tests);
 }
@@ -271,8 +247,7 @@ test_like(const HtableColumn *column, Datum pattern)
 
 	initStringInfo(&head);
 	literal = htable_pushdown_like_head(pattern, &head);
-	bytes.data = (const uint8_t *) head.data;
-	bytes.len = head.len;
+	bytes = htable_bytes_view(head.data, head.len);
 	return literal ? test_bytes(column, RC_EQUAL, bytes) : test_prefix(column, bytes);
 }
 
@@ -431,7 +406,7 @@ eval_comparison(List *cond, const HtableColumn *column, const HtableValues *valu
 		case HTABLE_COND_CELL_NONE:
 			return test_array(column, true, HTABLE_EQ, value);
 		case HTABLE_COND_CELL_PREFIX:
-			return test_prefix(column, encoded_value(column, value));
+			return test_prefix(column, htable_pushdown_bytes(column, value));
 		case HTABLE_COND_CELL_LIKE:
 			return test_like(column, value);
 		default:

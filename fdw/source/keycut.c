@@ -93,7 +93,7 @@ behind(rc_bytes key, size_t n)
 int
 htable_keycut(rc_bytes lower, rc_bytes upper, int n, rc_bytes *cuts)
 {
-	size_t		common = 0;
+	size_t		common = htable_common_prefix_length(lower, upper);
 	const Digits *d = digits;
 	uint64		from;
 	uint64		to;
@@ -101,8 +101,6 @@ htable_keycut(rc_bytes lower, rc_bytes upper, int n, rc_bytes *cuts)
 
 	if (htable_bytes_compare(lower, upper) >= 0)
 		return 0;
-	while (common < lower.len && lower.data[common] == upper.data[common])
-		common++;
 	/* any bytes are digits of the last kind */
 	while (!to_number(d, behind(lower, common), &from) || !to_number(d, behind(upper, common), &to))
 		d++;

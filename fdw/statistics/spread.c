@@ -28,6 +28,8 @@
 
 #include <math.h>
 
+#include "lib/qunique.h"
+
 /* Spans; more regions than that are taken together. */
 #define MAX_SPANS		256
 
@@ -160,17 +162,11 @@ make_spans(HtableSpread *spread, const HtableMapping *mapping, const HtableRegio
 
 /* ---- segments ---- */
 
-static HtableKeySpan
-keys_of(const HtableSpread *spread, const HtableSpan *span)
-{
-	return (HtableKeySpan) {span->first, span->last};
-}
-
 /* Where in its span a key is: 0 to 1. */
 static double
 place_of(HtableSpread *spread, const HtableSpan *span, HtableBytes key)
 {
-	return htable_keyspace_part(spread->space, keys_of(spread, span), key);
+	return htable_keyspace_part(spread->space, (HtableKeySpan) {span->first, span->last}, key);
 }
 
 /* The first key behind those that begin as this one; false: it ends in FF. */
@@ -331,12 +327,6 @@ read_ends(HtableSpread *spread)
 /* ---- places ---- */
 
 static int
-compare_places(const void *a, const void *b)
-{
-	return htable_bytes_compare(((const HtablePlace *) a)->key, ((const HtablePlace *) b)->key);
-}
-
-static int
 compare_doubles(const void *a, const void *b)
 {
 	double		x = *(const double *) a;
@@ -457,13 +447,8 @@ choose_places(HtableSpread *spread, int wanted, bool beyond, int *n)
 				found++;
 		}
 	}
-	qsort(places, found, sizeof(HtablePlace), compare_places);
-	*n = 0;
-	for (int i = 0; i < found; i++)
-	{
-		if (*n == 0 || compare_places(&places[*n - 1], &places[i]) != 0)
-			places[(*n)++] = places[i];
-	}
+	qsort(places, found, sizeof(HtablePlace), htable_bytes_order);
+	*n = (int) qunique(places, found, sizeof(HtablePlace), htable_bytes_order);
 	pfree(draws);
 	return places;
 }

@@ -33,7 +33,7 @@ typedef struct HtableSegment
 /* A key at which ANALYZE starts to read rows, and the index of the HtableSegment that contains it. */
 typedef struct HtablePlace
 {
-	HtableBytes key;
+	HtableBytes key;			/* Must be the first field, for sorting by htable_bytes_order. */
 	int			segment;
 } HtablePlace;
 

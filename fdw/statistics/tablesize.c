@@ -82,8 +82,7 @@ init_read(const Asking *asking, rc_read *read)
 	const HtableMapping *mapping = asking->mapping;
 
 	memset(read, 0, sizeof(*read));
-	read->table.data = (const uint8_t *) mapping->table_name;
-	read->table.len = strlen(mapping->table_name);
+	read->table = htable_text_bytes(mapping->table_name);
 	read->time_to = PG_INT64_MAX;
 	read->max_versions = mapping->max_versions;
 	read->raw = read->references = true;
