@@ -73,9 +73,8 @@ extern HtableRangeSet *htable_ranges_keys(const HtableRangeSet *set);
 
 /* ---- keyrange_number.c: byte ranges of numbers ---- */
 
-/* Returns the byte ranges of the signed `width`-byte integers between two bounds; there may be several. */
-extern HtableRangeSet *htable_ranges_signed(int width, bool has_lower, int64 lower,
-											bool has_upper, int64 upper);	/* both bounds are inclusive */
+/* Returns the byte ranges of the signed `width`-byte integers between two inclusive bounds; there may be several. */
+extern HtableRangeSet *htable_ranges_signed(int width, int64 lower, int64 upper);
 
 extern HtableRangeSet *htable_ranges_float(int width, HtableCompare op, double value);
 

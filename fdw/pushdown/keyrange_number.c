@@ -38,17 +38,10 @@ number_range(int width, uint64 lower, uint64 upper)
  * Bounds are inclusive and inside the type.
  */
 HtableRangeSet *
-htable_ranges_signed(int width, bool has_lower, int64 lower,
-					 bool has_upper, int64 upper)
+htable_ranges_signed(int width, int64 lower, int64 upper)
 {
-	int64		max = width == 8 ? PG_INT64_MAX : ((int64) 1 << (width * 8 - 1)) - 1;
-	int64		min = -max - 1;
 	List	   *halves = NIL;
 
-	if (!has_lower)
-		lower = min;
-	if (!has_upper)
-		upper = max;
 	if (lower > upper)
 		return htable_ranges_none();
 	if (upper >= 0)

@@ -73,13 +73,12 @@ compare_fixed_descending(const HtableKeyPart *part, HtableCompare op, HtableByte
 static HtableRangeSet *
 compare_padded(const HtableKeyPart *part, HtableCompare op, HtableBytes b)
 {
-	uint8_t    *zeros;
 	HtableBytes padding;
 
 	if (b.len >= (size_t) part->length)
 		return compare_fixed(part, op, b);
 	padding.len = (size_t) part->length - b.len;
-	padding.data = zeros = palloc0(padding.len);
+	padding.data = palloc0(padding.len);
 	return htable_ranges_compare(op, htable_bytes_join(b, padding));
 }
 

@@ -153,12 +153,6 @@ value_of(HtableKeySpace *space, HtableBytes key, size_t from)
 	return value;
 }
 
-static bool
-begins_with(HtableBytes key, HtableBytes with, size_t len)
-{
-	return key.len >= len && memcmp(key.data, with.data, len) == 0;
-}
-
 /* The numbers of both ends. */
 static void
 ends_of(HtableKeySpace *space, HtableKeySpan span, size_t from, double *lower, double *upper)
@@ -179,8 +173,6 @@ htable_keyspace_part(HtableKeySpace *space, HtableKeySpan span, HtableBytes key)
 		return 0;
 	if (span.upper.len > 0 && htable_bytes_compare(key, span.upper) >= 0)
 		return 1;
-	if (from > 0 && !begins_with(key, span.lower, from))
-		return 0.5;				/* cannot be, between the two */
 	ends_of(space, span, from, &lower, &upper);
 	value = value_of(space, key, from);
 	if (upper <= lower)

@@ -88,11 +88,6 @@ numeric_bound(Datum value)
 		b.beyond = -1;
 	else
 	{
-		if (numeric_is_inf(DatumGetNumeric(value)))
-		{
-			b.beyond = 1;
-			return b;
-		}
 		down = DirectFunctionCall1(numeric_floor, value);
 		if (numeric_compare(down, NumericGetDatum(int64_to_numeric(PG_INT64_MAX))) > 0)
 			b.beyond = 1;
@@ -333,7 +328,7 @@ signed_ranges(const HtableColumn *key, HtableCompare op, Datum value, Oid type)
 
 	if (!key_interval(key, width, op, value, type, &lower, &upper))
 		return htable_ranges_none();
-	return htable_ranges_signed(width, true, lower, true, upper);
+	return htable_ranges_signed(width, lower, upper);
 }
 
 HtableBytes
