@@ -118,7 +118,6 @@ static rc_bytes
 probe(Cutter *cutter, const HtableRange *range, bool last, bool *found)
 {
 	const HtableMapping *mapping = cutter->mapping;
-	rc_column  *columns = palloc(sizeof(rc_column) * Max(mapping->nfamilies, 1));
 	HtableRangeSet set = {1, (HtableRange *) range};
 	rc_read		read = {0};
 	const rc_row *row = NULL;
@@ -126,12 +125,9 @@ probe(Cutter *cutter, const HtableRange *range, bool last, bool *found)
 	rc_status	status;
 	rc_error	err;
 
-	for (int i = 0; i < mapping->nfamilies; i++)
-		columns[i] = (rc_column) {mapping->families[i], {NULL, 0}, true};
 	cutter->probes++;
 	read.table = htable_text_bytes(mapping->table_name);
-	read.columns = columns;
-	read.ncolumns = mapping->nfamilies;
+	htable_columnset_select_families(&read, htable_declared_families(mapping));
 	read.filter = cutter->key_filter;
 	read.time_to = PG_INT64_MAX;
 	read.max_versions = 1;
@@ -233,7 +229,7 @@ htable_pieces_make(HtableConnection *connection, const HtableMapping *mapping,
 				   const HtableRangeSet *ranges, int wanted, int of_each)
 {
 	Cutter	   *cutter = palloc0(sizeof(Cutter));
-	HtableRangeSet *set = palloc(sizeof(HtableRangeSet));
+	HtableRangeSet *set;
 
 	cutter->connection = connection;
 	cutter->mapping = mapping;
@@ -256,9 +252,8 @@ htable_pieces_make(HtableConnection *connection, const HtableMapping *mapping,
 	}
 	PG_END_TRY();
 
-	set->nranges = cutter->npieces;
-	set->ranges = palloc_extended(sizeof(HtableRange) * Max((Size) cutter->npieces, 1), MCXT_ALLOC_HUGE);
+	set = htable_ranges_make(cutter->npieces);
 	for (int i = 0; i < cutter->npieces; i++)
-		set->ranges[i] = cutter->pieces[i].range;
+		set->ranges[set->nranges++] = cutter->pieces[i].range;
 	return set;
 }

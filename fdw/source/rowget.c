@@ -28,19 +28,15 @@ make_qualifier_filter(const HtableMultiGet *get)
 static void
 fill_read_from_get(const HtableMultiGet *get, rc_read *read)
 {
-	rc_column  *columns = palloc0(sizeof(rc_column) * Max(get->nfamilies, 1));
 	rc_range   *ranges = palloc_extended(sizeof(rc_range) * get->nkeys, MCXT_ALLOC_HUGE);
 
-	for (int i = 0; i < get->nfamilies; i++)
-	{
-		columns[i].family = get->families[i];
-		columns[i].any_qualifier = true;
-	}
 	for (int i = 0; i < get->nkeys; i++)
 		ranges[i] = (rc_range) {get->keys[i], get->keys[i], true, true};
 	read->table = htable_text_bytes(get->table_name);
-	read->columns = get->ncolumns > 0 ? get->columns : columns;
-	read->ncolumns = get->ncolumns > 0 ? get->ncolumns : get->nfamilies;
+	read->columns = get->columns;
+	read->ncolumns = get->ncolumns;
+	if (get->ncolumns == 0)
+		htable_columnset_select_families(read, (rc_net_families) {.names = get->families,.n = get->nfamilies});
 	read->time_from = get->time_from;
 	read->time_to = INT64_MAX;
 	read->max_versions = Max(get->max_versions, 1);

@@ -191,8 +191,7 @@ static void
 scan_index_for_queued_rows(const HtableAudit *audit, HtableAssumption *assumption, const HtableRangeSet *ranges)
 {
 	const HtableMapping *entries = assumption->index->entries;
-	rc_scanner_stats ignored = {0};
-	HtableFetch fetch = {audit->connection, entries->table_name, &ignored};
+	HtableFetch fetch = {audit->connection, entries->table_name};
 	rc_read		read = {
 		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),
 		.nranges = ranges->nranges,.time_to = PG_INT64_MAX,.max_versions = 1,.filter_ranges = true,

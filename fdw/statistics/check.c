@@ -266,12 +266,10 @@ search_undeclared_cells(Check *check, bool in_all_families)
 {
 	rc_read    *read = &check->table->read;
 	const HtableMapping *mapping = check->table->mapping;
-	rc_column  *families = palloc_array(rc_column, mapping->nfamilies);
 
-	for (int i = 0; i < mapping->nfamilies; i++)
-		families[i] = (rc_column) {mapping->families[i],.any_qualifier = true};
-	read->columns = families;
-	read->ncolumns = in_all_families ? 0 : mapping->nfamilies;
+	htable_columnset_select_families(read, htable_declared_families(mapping));
+	if (in_all_families)
+		read->ncolumns = 0;
 	read->max_versions = 1;
 	read->store_limit = 2 * MaxHeapAttributeNumber; /* An undeclared family may be too wide for a response. */
 	read->limit = check->sample_rows == 0 ? 0 : Max(read->limit, (SIMILAR_ROWS - 1) / read->nranges + 1);
