@@ -117,10 +117,7 @@ typedef struct UseContext
 static void
 add_key(UseContext *cx, const HtableColumn *column, char *key)
 {
-	List	  **keys = &cx->keys[column->attnum];
-
-	if (!list_member(*keys, makeString(key)))
-		*keys = lappend(*keys, makeString(key));
+	cx->keys[column->attnum] = list_append_unique(cx->keys[column->attnum], makeString(key));
 }
 
 static bool

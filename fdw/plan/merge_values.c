@@ -276,7 +276,6 @@ make_excluded_column_ref(UpdateTranslation *translation, const TargetEntry *inse
 static Node *
 find_excluded_column_for_expr(UpdateTranslation *translation, Node *node)
 {
-	List	   *integers = list_make3_oid(INT2OID, INT4OID, INT8OID);
 	Node	   *found = NULL;
 	const ListCell *lc;
 
@@ -299,8 +298,8 @@ find_excluded_column_for_expr(UpdateTranslation *translation, Node *node)
 			column = (Node *) makeRelabelType((Expr *) make_excluded_column_ref(translation, entry), exprType(node),
 											  exprTypmod(node), exprCollation(node), COERCE_IMPLICIT_CAST);
 		/* These casts preserve an integer or fail, so casting back yields the source's value. */
-		else if (is_cast && list_member_oid(integers, exprType(node)) &&
-				 (list_member_oid(integers, getBaseType(type)) ||
+		else if (is_cast && htable_type_is_integer(exprType(node)) &&
+				 (htable_type_is_integer(getBaseType(type)) ||
 				  (type == NUMERICOID && exprTypmod((Node *) entry->expr) < 0)))
 			column = coerce_to_target_type(NULL, make_excluded_column_ref(translation, entry), type, exprType(node), -1,
 										   COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);

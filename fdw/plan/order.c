@@ -376,13 +376,8 @@ htable_order_for_aggregate(const Aggref *aggregate, const HtableMapping *mapping
 {
 	const HtableKeyPart *key = &mapping->keys[part];
 	TypeCacheEntry *entry = lookup_type_cache(getBaseType(key->column->typid), TYPECACHE_LT_OPR | TYPECACHE_GT_OPR);
-	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(aggregate->aggfnoid));
-	Oid			sortop;
+	Oid			sortop = GetSysCacheOid1(AGGFNOID, Anum_pg_aggregate_aggsortop, ObjectIdGetDatum(aggregate->aggfnoid));
 
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	sortop = ((Form_pg_aggregate) GETSTRUCT(tuple))->aggsortop;
-	ReleaseSysCache(tuple);
 	*order = (HtableScanOrder) {
 		.reversed = (sortop == entry->lt_opr) == key->column->codec->descending,
 		.signed_parts = is_signed(key) ? list_make1_int(part) : NIL
