@@ -115,6 +115,17 @@ htable_operand_place(HtableClauseContext *cx, Expr *expr)
 	return (Node *) makeInteger(list_length(cx->exprs) - 1);
 }
 
+List *
+htable_operand_places(HtableClauseContext *cx, const List *exprs)
+{
+	List	   *places = NIL;
+	ListCell   *lc;
+
+	foreach(lc, exprs)
+		places = lappend_int(places, lfirst(lc) != NULL ? intVal(htable_operand_place(cx, lfirst(lc))) : -1);
+	return places;
+}
+
 /* Casts that keep every value and the order. */
 static bool
 is_exact_cast(Oid funcid)

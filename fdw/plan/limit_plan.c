@@ -169,22 +169,9 @@ htable_may_take_few_rows(PlannerInfo *root)
 List *
 htable_push_limit(HtableClauseContext *cx)
 {
-	List	   *places = NIL;
-	Node	   *exprs[2];
+	List	   *counts = list_make2(cx->root->parse->limitCount, cx->root->parse->limitOffset);
 
-	exprs[0] = cx->root->parse->limitCount;
-	exprs[1] = cx->root->parse->limitOffset;
-	for (int i = 0; i < 2; i++)
-	{
-		if (exprs[i] == NULL)
-		{
-			places = lappend_int(places, -1);
-			continue;
-		}
-		cx->exprs = lappend(cx->exprs, copyObject(exprs[i]));
-		places = lappend_int(places, list_length(cx->exprs) - 1);
-	}
-	return places;
+	return htable_operand_places(cx, copyObject(counts));
 }
 
 bool

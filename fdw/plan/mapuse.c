@@ -168,6 +168,8 @@ find_in_condition(Node *node, UseContext *cx)
 		foreach(lc, (List *) node)
 			find_in_condition(lfirst(lc), cx);
 	}
+	else if (node != NULL && IsA(node, RestrictInfo))
+		find_in_condition((Node *) ((RestrictInfo *) node)->clause, cx);
 	else if (node != NULL &&
 			 htable_mapuse_match(node, cx->relid, cx->mapping, &column, &key) == HTABLE_MAPUSE_EXISTS)
 		add_key(cx, column, key);
@@ -208,12 +210,9 @@ find_in_query(PlannerInfo *root, RelOptInfo *rel, List *clauses, UseContext *cx)
 	find_uses((Node *) root->parse->mergeActionList, cx);
 	foreach(lc, root->placeholder_list)
 		find_uses((Node *) lfirst_node(PlaceHolderInfo, lc)->ph_var, cx);
-	foreach(lc, rel->baserestrictinfo)
-		find_in_condition((Node *) lfirst_node(RestrictInfo, lc)->clause, cx);
-	foreach(lc, rel->joininfo)
-		find_in_condition((Node *) lfirst_node(RestrictInfo, lc)->clause, cx);
-	foreach(lc, clauses)
-		find_in_condition((Node *) lfirst_node(RestrictInfo, lc)->clause, cx);
+	find_in_condition((Node *) rel->baserestrictinfo, cx);
+	find_in_condition((Node *) rel->joininfo, cx);
+	find_in_condition((Node *) clauses, cx);
 }
 
 /* Of each map of which only members are used a List: the attribute number, then the keys as Strings. */
@@ -264,9 +263,7 @@ htable_mapuse_find_read(PlannerInfo *root, RelOptInfo *rel, const HtableMapping 
 	find_uses((Node *) root->parse->returningList, &cx);
 	foreach(lc, root->parse->withCheckOptions)
 		find_uses(lfirst_node(WithCheckOption, lc)->qual, &cx);
-	foreach(lc, rel->baserestrictinfo)
-		find_in_condition((Node *) lfirst_node(RestrictInfo, lc)->clause, &cx);
-	foreach(lc, rel->joininfo)
-		find_in_condition((Node *) lfirst_node(RestrictInfo, lc)->clause, &cx);
+	find_in_condition((Node *) rel->baserestrictinfo, &cx);
+	find_in_condition((Node *) rel->joininfo, &cx);
 	return found_uses(&cx);
 }

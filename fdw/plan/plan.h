@@ -59,6 +59,9 @@ typedef struct HtableClauseContext
 
 /* ---- clause_operand.c ---- */
 
+/* Appends the expressions to cx->exprs, and returns their positions, with -1 for a NULL pointer. */
+extern List *htable_operand_places(HtableClauseContext *cx, const List *exprs);
+
 /*
  * Returns whether the expression has a hashed sub-select whose result may change between rescans.  All copies of the
  * expression share its plan, and PostgreSQL 18.6 rebuilds only the hash table of the copy that runs first.  So the scan

@@ -117,14 +117,10 @@ store_seek_params_in_path(ForeignPath *path, List *promised, const HtableFirstRo
 List *
 htable_seek_plan(HtableClauseContext *cx, const List *seek)
 {
-	List	   *places = NIL;
-	ListCell   *lc;
-
 	if (seek == NIL)
 		return NIL;
-	foreach(lc, (List *) list_nth(seek, HTABLE_SEEK_COUNT))
-		places = lappend_int(places, lfirst(lc) != NULL ? intVal(htable_operand_place(cx, lfirst(lc))) : -1);
-	return lappend(list_copy_head(seek, HTABLE_SEEK_COUNT), places);
+	return lappend(list_copy_head(seek, HTABLE_SEEK_COUNT),
+				   htable_operand_places(cx, list_nth(seek, HTABLE_SEEK_COUNT)));
 }
 
 void
