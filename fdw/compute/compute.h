@@ -74,6 +74,9 @@ extern bool htable_has_aggregate_endpoint(const HtableMapping *mapping, Oid user
 
 /* ---- compute_scan.c: executes the foreign scan of pushed-down aggregates ---- */
 
+/* The first request to HBase for each HtableAggregateKind.  AVG also needs a count. */
+extern const rc_aggregate_kind htable_first_request[];
+
 extern void htable_aggregate_scan_begin(ForeignScanState *node);
 extern TupleTableSlot *htable_aggregate_scan_next(ForeignScanState *node);
 extern void htable_aggregate_scan_rescan(ForeignScanState *node);

@@ -135,21 +135,9 @@ distinct_aggregates_of_query(PlannerInfo *root)
 static int
 hbase_requests_for_aggregate(HtableAggregateKind kind)
 {
-	switch (kind)
-	{
-		case HTABLE_COMPUTE_ROWS:
-		case HTABLE_COMPUTE_CELLS:
-			return 1 << RC_AGGREGATE_ROWS;
-		case HTABLE_COMPUTE_MIN:
-			return 1 << RC_AGGREGATE_MIN;
-		case HTABLE_COMPUTE_MAX:
-			return 1 << RC_AGGREGATE_MAX;
-		case HTABLE_COMPUTE_SUM:
-			return 1 << RC_AGGREGATE_SUM;
-		case HTABLE_COMPUTE_AVG:
-			return 1 << RC_AGGREGATE_SUM | 1 << RC_AGGREGATE_ROWS;
-	}
-	return 0;
+	int			requests = 1 << htable_first_request[kind];
+
+	return kind == HTABLE_COMPUTE_AVG ? requests | 1 << RC_AGGREGATE_ROWS : requests;
 }
 
 /*

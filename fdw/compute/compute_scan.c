@@ -80,12 +80,12 @@ add_partial_result(void *ctx, int64_t value)
 }
 
 /*
- * Asks HBase to aggregate the rows, or their cells in one column, that pass a filter; a NULL filter means the scan's
- * own.  Returns false after a timeout or an exception from a server; the fallback plan then reads the rows, and
- * reports any lasting problem.  Raises all other failures.
+ * Asks HBase to aggregate the rows, or their cells in one column, that pass a filter.  Returns false after a timeout
+ * or an exception from a server; the fallback plan then reads the rows, and reports any lasting problem.  Raises all
+ * other failures.
  */
 static bool
-request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *column, const rc_bytes *filter,
+request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *column, rc_bytes filter,
 							 rc_aggregate_kind kind, AggregateResult *result)
 {
 	HtableConnection *connection = compute->desc->connection;
@@ -101,11 +101,8 @@ request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *co
 		read.columns = &wanted;
 		read.ncolumns = 1;
 		read.references = false;
-		/* An aggregate of a column is pushed down only if there are no conditions on cells. */
-		read.filter = (rc_bytes) {NULL, 0};
 	}
-	if (filter != NULL)
-		read.filter = *filter;
+	read.filter = filter;
 	memset(result, 0, sizeof(*result));
 	htable_redo_before_read(&read);
 	status = rc_aggregate_open(htable_session_client(connection), &read, kind, add_partial_result, result,
@@ -145,7 +142,7 @@ static const AggregateResult *
 get_cached_or_new_aggregate(AggregateScanState *compute, const HtableColumn *column, rc_aggregate_kind kind)
 {
 	AggregateResult *result;
-	rc_bytes	not_null;
+	rc_bytes	filter = compute->read.filter;
 	ListCell   *lc;
 
 	foreach(lc, compute->results)
@@ -155,9 +152,10 @@ get_cached_or_new_aggregate(AggregateScanState *compute, const HtableColumn *col
 			return result;
 	}
 	result = palloc(sizeof(AggregateResult));
+	/* An aggregate of a column is pushed down only if there are no conditions on cells. */
 	if (column != NULL)
-		not_null = htable_not_null_filter(column, htable_session_host(compute->desc->connection));
-	if (!request_aggregate_from_hbase(compute, column, column != NULL ? &not_null : NULL, kind, result))
+		filter = htable_not_null_filter(column, htable_session_host(compute->desc->connection));
+	if (!request_aggregate_from_hbase(compute, column, filter, kind, result))
 		return NULL;
 	result->kind = kind;
 	result->column = column;
@@ -179,7 +177,7 @@ hbase_confirms_no_row_matches(AggregateScanState *compute, const HtableColumn *c
 {
 	AggregateResult bad;
 
-	return request_aggregate_from_hbase(compute, column, &filter, RC_AGGREGATE_ROWS, &bad) &&
+	return request_aggregate_from_hbase(compute, column, filter, RC_AGGREGATE_ROWS, &bad) &&
 		aggregate_result_as_count(&bad) == 0;
 }
 
@@ -261,8 +259,7 @@ aggregate_sum_as_numeric(const AggregateResult *result)
 	return DirectFunctionCall2(numeric_add, high, int64_to_numeric_datum(result->low));
 }
 
-/* The first request to HBase for each kind of aggregate.  AVG also needs a count. */
-static const rc_aggregate_kind first_request[] = {
+const rc_aggregate_kind htable_first_request[] = {
 	[HTABLE_COMPUTE_ROWS] = RC_AGGREGATE_ROWS,
 	[HTABLE_COMPUTE_CELLS] = RC_AGGREGATE_ROWS,
 	[HTABLE_COMPUTE_MIN] = RC_AGGREGATE_MIN,
@@ -276,12 +273,12 @@ static bool
 compute_one_aggregate_value(AggregateScanState *compute, HtableAggregateKind kind, const HtableColumn *column,
 							Datum *value, bool *null)
 {
-	const AggregateResult *result = get_cached_or_new_aggregate(compute, column, first_request[kind]);
+	const AggregateResult *result = get_cached_or_new_aggregate(compute, column, htable_first_request[kind]);
 	const AggregateResult *cells;
 
 	if (result == NULL)
 		return false;
-	*null = result->npartials == 0 && first_request[kind] != RC_AGGREGATE_ROWS;
+	*null = result->npartials == 0 && htable_first_request[kind] != RC_AGGREGATE_ROWS;
 	switch (kind)
 	{
 		case HTABLE_COMPUTE_ROWS:
