@@ -117,7 +117,6 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, Path *found, bool p
 
 	if (ahead == NULL)
 		return;
-	lookup->param = -1;
 	compat_initial_cost_nestloop(join->root, &workspace, join->type, ahead, inner, join->extra);
 	path = create_nestloop_path(join->root, join->rel, join->type, &workspace, join->extra, ahead, inner,
 								join->extra->restrictlist,
@@ -181,19 +180,15 @@ htable_add_lookup_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *out
 							 JoinPathExtraData *extra)
 {
 	JoinArguments join = {root, rel, outer, type, extra};
-	List	   *inners = NIL;
 	ListCell   *lc;
 
 	if (!htable_enable_lookup_join || !compat_nestloop_is_enabled(extra) || !bms_is_empty(rel->lateral_relids) ||
 		(type != JOIN_INNER && type != JOIN_LEFT && type != JOIN_SEMI && type != JOIN_ANTI &&
 		 type != JOIN_UNIQUE_OUTER))
 		return;
-	/* Collect the candidates first, since adding paths may replace existing ones. */
 	foreach(lc, inner->pathlist)
 	{
 		if (may_be_lookup_join_inner(lfirst(lc)))
-			inners = lappend(inners, lfirst(lc));
+			add_lookup_joins_for_inner(&join, lfirst(lc));
 	}
-	foreach(lc, inners)
-		add_lookup_joins_for_inner(&join, lfirst(lc));
 }
