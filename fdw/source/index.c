@@ -8,7 +8,6 @@
  */
 #include "index.h"
 
-#include "access/htup_details.h"
 #include "catalog/pg_class.h"
 #include "storage/lmgr.h"
 #include "utils/inval.h"
