@@ -241,15 +241,6 @@ htable_check_snapshot(const char *value, const char **must)
 
 /* ---- bytes in strings ---- */
 
-static int
-hex_digit(unsigned char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c = pg_tolower(c);
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /*
  * Takes escapes out of a string: \xNN is a byte, \\ a backslash, all else
  * stands for itself, in UTF-8.  Returns why it is malformed, or NULL.
@@ -270,9 +261,9 @@ unescape(const char *value, rc_bytes *bytes)
 			*out++ = '\\';
 			in += 2;
 		}
-		else if (in[1] == 'x' && hex_digit(in[2]) >= 0 && hex_digit(in[3]) >= 0)
+		else if (in[1] == 'x' && isxdigit(in[2]) && isxdigit(in[3]))
 		{
-			*out++ = (uint8_t) (hex_digit(in[2]) << 4 | hex_digit(in[3]));
+			out += hex_decode((const char *) in + 2, 2, (char *) out);
 			in += 4;
 		}
 		else

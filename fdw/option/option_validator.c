@@ -146,20 +146,17 @@ static const char *
 needless_option(List *given, const HtableServerOptions *server)
 {
 	static const char *const of_kerberos[] = {
-		"keytab", "principal", "service_principal", "master_principal", "protection", "partial_reads"
+		"keytab", "principal", "service_principal", "master_principal", "protection", "partial_reads", NULL
 	};
-	static const char *const of_tls[] = {"tls_ca", "tls_cert", "tls_key"};
+	static const char *const of_tls[] = {"tls_ca", "tls_cert", "tls_key", NULL};
+	bool		uses_tls = server->storage != NULL ? htable_storage_uses_tls(server) : server->tls;
+	const char *name;
 
-	for (int i = 0; i < lengthof(of_kerberos) && server->auth != HTABLE_AUTH_KERBEROS; i++)
-	{
-		if (htable_option_given(given, of_kerberos[i]))
-			return psprintf("\"%s\" needs \"auth\" to be \"kerberos\"", of_kerberos[i]);
-	}
-	for (int i = 0; i < lengthof(of_tls) && !(server->storage != NULL ? htable_storage_uses_tls(server) : server->tls); i++)
-	{
-		if (htable_option_given(given, of_tls[i]))
-			return psprintf(server->storage != NULL ? "\"%s\" needs a \"storage\" with TLS" : "\"%s\" needs \"tls\" to be \"on\"", of_tls[i]);
-	}
+	if (server->auth != HTABLE_AUTH_KERBEROS && (name = htable_option_first_given(given, of_kerberos)) != NULL)
+		return psprintf("\"%s\" needs \"auth\" to be \"kerberos\"", name);
+	if (!uses_tls && (name = htable_option_first_given(given, of_tls)) != NULL)
+		return psprintf(server->storage != NULL ? "\"%s\" needs a \"storage\" with TLS" :
+						"\"%s\" needs \"tls\" to be \"on\"", name);
 	return NULL;
 }
 
