@@ -10,16 +10,14 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/json.h"
-#include "utils/jsonb.h"
 #include "utils/tuplestore.h"
-
-#define DESCRIBE_COLUMNS	6
 
 PG_FUNCTION_INFO_V1(htable_describe);
 
 typedef struct Describer
 {
 	ReturnSetInfo *result;
+	AttInMetadata *input;
 	HtableConnection *connection;
 	const char *table_name;		/* as HBase has it */
 	int			sample_rows;
@@ -28,15 +26,8 @@ typedef struct Describer
 
 /* ---- values ---- */
 
-static Datum
-text_datum(const char *string, bool *null)
-{
-	*null = string == NULL;
-	return string ? CStringGetTextDatum(string) : (Datum) 0;
-}
-
-static Datum
-attributes_datum(const rc_attribute *attributes, size_t n)
+static char *
+attributes_as_json(const rc_attribute *attributes, size_t n)
 {
 	StringInfoData json;
 
@@ -51,7 +42,7 @@ attributes_datum(const rc_attribute *attributes, size_t n)
 		escape_json(&json, htable_import_text(attributes[i].value));
 	}
 	appendStringInfoChar(&json, '}');
-	return DirectFunctionCall1(jsonb_in, CStringGetDatum(json.data));
+	return json.data;
 }
 
 /* ---- rows ---- */
@@ -60,17 +51,10 @@ static void
 put(Describer *describer, const char *part, const char *family, const char *qualifier,
 	const char *declaration, const char *evidence, const rc_attribute *attributes, size_t nattributes)
 {
-	Datum		values[DESCRIBE_COLUMNS];
-	bool		nulls[DESCRIBE_COLUMNS];
+	const char *json = attributes != NULL ? attributes_as_json(attributes, nattributes) : NULL;
+	const char *texts[] = {part, family, qualifier, declaration, evidence, json};
 
-	values[0] = text_datum(part, &nulls[0]);
-	values[1] = text_datum(family, &nulls[1]);
-	values[2] = text_datum(qualifier, &nulls[2]);
-	values[3] = text_datum(declaration, &nulls[3]);
-	values[4] = text_datum(evidence, &nulls[4]);
-	nulls[5] = attributes == NULL;
-	values[5] = attributes ? attributes_datum(attributes, nattributes) : (Datum) 0;
-	tuplestore_putvalues(describer->result->setResult, describer->result->setDesc, values, nulls);
+	tuplestore_puttuple(describer->result->setResult, BuildTupleFromCStrings(describer->input, (char **) texts));
 }
 
 /* How long a family keeps the past. */
@@ -164,6 +148,7 @@ htable_describe(PG_FUNCTION_ARGS)
 				 errmsg("\"%s\" must be greater than 0", "sample_rows")));
 	InitMaterializedSRF(fcinfo, 0);
 	describer->result = (ReturnSetInfo *) fcinfo->resultinfo;
+	describer->input = TupleDescGetAttInMetadata(describer->result->setDesc);
 	describer->connection = htable_session_acquire(serverid, GetUserId());
 	htable_session_own(describer->connection);
 	describer->desc = htable_master_describe_if_allowed(describer->connection, describer->table_name);

@@ -380,19 +380,14 @@ type_name(const HtableOption *option)
 	return option->kind == HTABLE_OPTION_CHOICE ? htable_option_choices(option, "") : names[option->kind];
 }
 
-static Datum
-text_or_null(const char *string, bool *isnull)
-{
-	*isnull = string == NULL;
-	return string ? CStringGetTextDatum(string) : (Datum) 0;
-}
-
 Datum
 htable_fdw_options(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
+	AttInMetadata *input;
 
 	InitMaterializedSRF(fcinfo, 0);
+	input = TupleDescGetAttInMetadata(result->setDesc);
 	for (int c = 0; c < lengthof(contexts); c++)
 	{
 		int			n;
@@ -405,17 +400,16 @@ htable_fdw_options(PG_FUNCTION_ARGS)
 			const char *unit = option->kind == HTABLE_OPTION_TIME ? "ms" :
 				option->kind == HTABLE_OPTION_SECONDS ? "s" :
 				option->kind == HTABLE_OPTION_SIZE ? "B" : NULL;
-			Datum		values[7];
-			bool		nulls[7] = {false};
+			const char *texts[7];
 
-			values[0] = CStringGetTextDatum(contexts[c].name);
-			values[1] = CStringGetTextDatum(option->name);
-			values[2] = CStringGetTextDatum(type_name(option));
-			values[3] = text_or_null(unit, &nulls[3]);
-			values[4] = text_or_null(inherits ? NULL : option->default_value, &nulls[4]);
-			values[5] = BoolGetDatum(option->superusers != NULL);
-			values[6] = CStringGetTextDatum(inherits ? "Overrides the server's option." : option->description);
-			tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+			texts[0] = contexts[c].name;
+			texts[1] = option->name;
+			texts[2] = type_name(option);
+			texts[3] = unit;
+			texts[4] = inherits ? NULL : option->default_value;
+			texts[5] = option->superusers != NULL ? "t" : "f";
+			texts[6] = inherits ? "Overrides the server's option." : option->description;
+			tuplestore_puttuple(result->setResult, BuildTupleFromCStrings(input, (char **) texts));
 		}
 	}
 	return (Datum) 0;
