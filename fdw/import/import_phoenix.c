@@ -16,17 +16,11 @@
 #include "utils/memutils.h"
 #include "utils/numeric.h"
 
-/* varchar(n) and char(n) have no greater n. */
-#define MAX_LENGTH		10485760
-
 /* BINARY(n): as the option `length`. */
 #define MAX_BINARY		32767
 
 /* The option `missing` takes up to four characters for a byte, and must fit into a row of pg_attribute. */
 #define MAX_DEFAULT		1500
-
-/* What HBase and Phoenix call a TTL without an end. */
-#define FOREVER			PG_INT32_MAX
 
 /* A table on its way to a declaration. */
 typedef struct Declarer
@@ -103,9 +97,9 @@ sql_type(const HtablePhoenixColumn *column, const rc_phoenix_info *info)
 	switch (info->type)
 	{
 		case RC_PHOENIX_VARCHAR:
-			return n > 0 && n <= MAX_LENGTH ? psprintf("character varying(%d)", n) : pstrdup("text");
+			return n > 0 && n <= MaxAttrSize ? psprintf("character varying(%d)", n) : pstrdup("text");
 		case RC_PHOENIX_CHAR:
-			return psprintf("character(%d)", n > 0 && n <= MAX_LENGTH ? n : 1);
+			return psprintf("character(%d)", n > 0 && n <= MaxAttrSize ? n : 1);
 		case RC_PHOENIX_DECIMAL:
 			if (n > 0 && n <= NUMERIC_MAX_PRECISION && column->digits >= 0 && column->digits <= n)
 				return psprintf("numeric(%d,%d)", n, column->digits);
@@ -168,26 +162,19 @@ choose_name(const Declarer *declarer, const HtablePhoenixColumn *column)
 static char *
 place_of(const HtablePhoenixTable *table, const HtablePhoenixColumn *column)
 {
-	StringInfoData options;
+	bool		is_packed = table->storage == HTABLE_PHOENIX_ONE_CELL;
 	char	   *cell;
 
 	if (column->family == NULL)
 		return pstrdup("column ':key'");
-	initStringInfo(&options);
-	if (table->storage != HTABLE_PHOENIX_ONE_CELL)
-		cell = psprintf("%s:%s", column->family, htable_declare_qualifier(column->qualifier));
-	else
-	{
-		cell = psprintf("%s:1", column->family);
-		if (htable_phoenix_element(table, column) == 0)
-			return NULL;
-	}
+	if (is_packed && htable_phoenix_element(table, column) == 0)
+		return NULL;
+	cell = psprintf("%s:%s", column->family, is_packed ? "1" : htable_declare_qualifier(column->qualifier));
 	if (htable_option_refuses_column(cell) != NULL)
 		return NULL;
-	appendStringInfo(&options, "column %s", quote_literal_cstr(cell));
-	if (table->storage == HTABLE_PHOENIX_ONE_CELL)
-		appendStringInfo(&options, ", element '%d'", htable_phoenix_element(table, column));
-	return options.data;
+	if (is_packed)
+		return psprintf("column %s, element '%d'", quote_literal_cstr(cell), htable_phoenix_element(table, column));
+	return psprintf("column %s", quote_literal_cstr(cell));
 }
 
 /* Returns why the option `missing` cannot stand for the default of a column outside the row key, or NULL. */
@@ -352,7 +339,7 @@ table_ttl(const Declarer *declarer)
 				(errmsg("it is not known whether rows of %s expire by a TTL", declarer->what),
 				 errdetail_internal("%s", htable_host_text(err.message)),
 				 errhint("If its rows expire, set the option \"row_ttl\" of the foreign table.")));
-	return families == NULL || families->n == 0 || families->families[0].ttl == FOREVER
+	return families == NULL || families->n == 0 || families->families[0].ttl == RC_TTL_FOREVER
 		? 0 : families->families[0].ttl;
 }
 
@@ -457,7 +444,7 @@ import_table(HtableImport *import, HtableCatalogue *catalogue, HtablePhoenixTabl
 {
 	Declarer	declarer = {.import = import, .table = table};
 	const char *ignored;
-	const char *full_name = table->schema[0] ? psprintf("%s.%s", table->schema, table->name) : table->name;
+	const char *full_name = htable_catalogue_full_name(table);
 	const char *name;
 
 	declarer.what = psprintf("Phoenix %s \"%s\"", table->kind == HTABLE_PHOENIX_VIEW ? "view" : "table", full_name);

@@ -167,9 +167,8 @@ compare_columns(const void *a, const void *b)
 {
 	const HtableSampledColumn *one = *(HtableSampledColumn *const *) a;
 	const HtableSampledColumn *other = *(HtableSampledColumn *const *) b;
-	int			cmp = htable_bytes_compare(one->name.family, other->name.family);
 
-	return cmp != 0 ? cmp : htable_bytes_compare(one->name.qualifier, other->name.qualifier);
+	return htable_column_order(&one->name, &other->name);
 }
 
 static void
@@ -192,12 +191,10 @@ sort_columns(Sampler *sampler)
 static rc_read
 read_of_keys(const Sampler *sampler)
 {
-	rc_filter  *filters[] = {rc_filter_first_key_only(&htable_codec_host), rc_filter_key_only(&htable_codec_host)};
-	rc_filter  *both = rc_filter_list(&htable_codec_host, true, filters, lengthof(filters));
 	rc_read		read = sampler->read;
 
 	read.references = true;
-	htable_codec_check_memory(both != NULL ? rc_filter_encode(both, &read.filter) : RC_NO_MEMORY);
+	read.filter = htable_fetch_key_filter(sampler->connection);
 	return read;
 }
 
