@@ -37,11 +37,11 @@ static rc_phoenix_column
 make_rc_phoenix_column(const HtablePhoenixColumn *column, const HtablePhoenixColumn *own)
 {
 	bool		is_array;
-	const rc_phoenix_info *info = rc_phoenix_by_id(column->type_id, &is_array);
+	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
 
 	/* A covered column may have any type, since only its bytes are copied. */
 	return (rc_phoenix_column) {
-		info == NULL || (info->type == RC_PHOENIX_BINARY && column->size < 0) ? RC_PHOENIX_VARBINARY : info->type,
+		info == NULL ? RC_PHOENIX_VARBINARY : info->type,
 		column->size, column->digits, !column->not_null, own->descending, column->family == NULL ? column->key_part : 0,
 		htable_mapping_name(column->family != NULL ? column->family : ""), column->qualifier,
 		htable_mapping_name(own->family != NULL ? own->family : ""), own->qualifier

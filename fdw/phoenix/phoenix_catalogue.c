@@ -73,7 +73,6 @@ struct HtableCatalogue
 typedef struct Collector
 {
 	List	   *tables;
-	HtablePhoenixTable *current;	/* the last one */
 	HtableConnection *connection;
 	rc_scanner *scanner;		/* closed on every way out */
 	bool		has_rows;
@@ -85,11 +84,9 @@ typedef struct Collector
 char *
 htable_import_text(rc_bytes bytes)
 {
-	HtableBadValue bad = {0};
-	Size		len;
-	const char *text = htable_text_to_server((const char *) bytes.data, bytes.len, &len, &bad);
+	char	   *text = htable_text_or_null(bytes);
 
-	return text ? pnstrdup(text, len) : htable_show_bytes((const char *) bytes.data, bytes.len);
+	return text != NULL ? text : htable_show_bytes((const char *) bytes.data, bytes.len);
 }
 
 /* An empty value is NULL in Phoenix: as good as none. */
@@ -306,7 +303,7 @@ digest_row(HtablePhoenixTable *table, const rc_row *row)
 static void
 take_row(Collector *collector, const rc_row *row)
 {
-	HtablePhoenixTable *table = collector->current;
+	HtablePhoenixTable *table = collector->tables != NIL ? llast(collector->tables) : NULL;
 	rc_bytes	key[KEY_PARTS];
 	rc_bytes	header = row->key;
 	const char *ignored;
@@ -316,7 +313,7 @@ take_row(Collector *collector, const rc_row *row)
 	header.len = key[KEY_TABLE].data + key[KEY_TABLE].len - header.data;
 	if (table == NULL || !rc_bytes_equal(table->key, header))
 	{
-		table = collector->current = palloc0(sizeof(HtablePhoenixTable));
+		table = palloc0(sizeof(HtablePhoenixTable));
 		table->schema = htable_import_text(key[KEY_SCHEMA]);
 		table->name = htable_import_text(key[KEY_TABLE]);
 		table->key = htable_bytes_copy(header);
