@@ -59,7 +59,6 @@ do_chore(FunctionCallInfo fcinfo, rc_chore_kind kind, bool wait)
 	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-	htable_session_own(connection);
 	run_chore(connection, table_name, kind, wait);
 	htable_session_release_owned(connection);
 }

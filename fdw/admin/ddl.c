@@ -43,14 +43,12 @@ htable_ddl_acquire(const char *server_name)
 
 	htable_refuse_if_read_only("a change to HBase");
 	connection = htable_session_acquire(htable_server_for_use(server_name), GetUserId());
+	htable_session_own(connection);
 	if (!htable_session_options(connection)->tables.updatable)
-	{
-		htable_session_release(connection);
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("foreign server \"%s\" does not allow changes", server_name),
 				 errdetail("Its option \"updatable\" is off.")));
-	}
 	return connection;
 }
 
@@ -115,7 +113,6 @@ run_change(FunctionCallInfo fcinfo, const char *name, const HtableTableChange *h
 {
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-	htable_session_own(connection);
 	change_and_forget(connection, name, how, what);
 	htable_session_release_owned(connection);
 }
@@ -147,7 +144,6 @@ refuse_with_index(FunctionCallInfo fcinfo, const char *obstacle)
 {
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-	htable_session_own(connection);
 	htable_index_refuse_bypass(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))), obstacle);
 	htable_session_release_owned(connection);
 }
@@ -160,7 +156,6 @@ refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	Oid			relid;
 
-	htable_session_own(connection);
 	relid = htable_table_with_other_index(connection, table_name, InvalidOid);
 	htable_refuse_if_indexes_in_doubt(htable_session_server(connection), table_name);
 	htable_session_release_owned(connection);
@@ -327,7 +322,6 @@ review_endpoint(FunctionCallInfo fcinfo, const char *class)
 {
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-	htable_session_own(connection);
 	htable_endpoint_review(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))), class);
 	htable_session_release_owned(connection);
 }
@@ -502,7 +496,6 @@ htable_set_endpoint(PG_FUNCTION_ARGS)
 	{
 		HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-		htable_session_own(connection);
 		htable_endpoint_require_class(connection, wanted.class);
 		htable_session_release_owned(connection);
 	}

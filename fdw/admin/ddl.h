@@ -29,7 +29,7 @@ extern void htable_ddl_check_writable(const char *function);
 /* Raises 0A000 for a table of the namespace "hbase". */
 extern void htable_ddl_check_not_system(const char *table_name);
 
-/* Acquires the connection of a foreign server that may be written to.  Errors: 42704, 42501, 55000. */
+/* Acquires a writable foreign server's connection, for htable_session_release_owned.  Errors: 42704, 42501, 55000. */
 extern HtableConnection *htable_ddl_acquire(const char *server_name);
 
 /*

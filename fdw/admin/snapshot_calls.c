@@ -53,7 +53,6 @@ take_or_delete_snapshot(const char *server_name, const char *table_name, const c
 	HtableConnection *connection = htable_ddl_acquire(server_name);
 	rc_error	err;
 
-	htable_session_own(connection);
 	/* The master has no distinct error for a missing table, so describe the table first. */
 	if (table_name != NULL)
 		rc_table_desc_free(htable_master_describe_if_allowed(connection, table_name));

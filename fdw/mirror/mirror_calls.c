@@ -113,7 +113,7 @@ check_mirrors_share_server(const HtableMapping *mapping, List *others)
 				 errmsg("cannot mirror foreign table \"%s\"", mapping->relname),
 				 errdetail("All mirrors share one peer, which belongs to foreign server \"%s\".",
 						   GetForeignServer(theirs)->servername)));
-	htable_session_release(htable_ddl_acquire(GetForeignServer(mapping->serverid)->servername));
+	htable_session_release_owned(htable_ddl_acquire(GetForeignServer(mapping->serverid)->servername));
 }
 
 /*

@@ -442,7 +442,6 @@ htable_move(PG_FUNCTION_ARGS)
 	htable_move_raise_if_obstacles(move, psprintf("cannot move table \"%s\" to HBase", move->relname));
 
 	connection = htable_ddl_acquire(server_name);
-	htable_session_own(connection);
 	move_table_to_hbase(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	htable_session_release_owned(connection);
 	htable_move_report_behavior_changes(move);
