@@ -139,9 +139,6 @@ extern bool htable_migration_any_row_has_cell(const HtableMigration *migration, 
 /* Returns the role whose user mapping is used to read the table's rows. */
 extern Oid	htable_migrate_role_for_reading(Relation rel, Oid serverid);
 
-/* Returns the connection with which a migration reads the table, or NULL if no user mapping allows one. */
-extern HtableConnection *htable_migrate_try_connect(Relation rel);
-
 /* ---- migrate_cells.c ---- */
 
 /* After a rename, these set options so that the table or column keeps its HBase table, file field or cell. */

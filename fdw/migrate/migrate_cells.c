@@ -33,21 +33,28 @@ typedef struct CellSpec
 
 /* ---- cell specs ---- */
 
-/* Returns a column's name as a qualifier in the syntax of the option `column`, with colons escaped. */
+/* Writes each occurrence of a separator as \xNN. */
 static char *
-name_as_escaped_qualifier(const char *name)
+escape_separator(const char *text, char separator)
 {
 	StringInfoData escaped;
 
 	initStringInfo(&escaped);
-	for (const char *c = htable_declare_qualifier(htable_mapping_name(name)); *c != '\0'; c++)
+	for (const char *c = text; *c != '\0'; c++)
 	{
-		if (*c == ':')
-			appendStringInfoString(&escaped, "\\x3A");
+		if (*c == separator)
+			appendStringInfo(&escaped, "\\x%02X", separator);
 		else
 			appendStringInfoChar(&escaped, *c);
 	}
 	return escaped.data;
+}
+
+/* Returns a column's name as a qualifier in the syntax of the option `column`, with colons escaped. */
+static char *
+name_as_escaped_qualifier(const char *name)
+{
+	return escape_separator(htable_declare_qualifier(htable_mapping_name(name)), ':');
 }
 
 /* Adds the table's family to a plain qualifier.  The result always has a colon. */
@@ -134,19 +141,9 @@ static void
 append_to_list_option(Oid relid, const char *option, const char *entry)
 {
 	const char *before = htable_migrate_get_option(relid, 0, option);
-	StringInfoData list;
+	const char *escaped = escape_separator(entry, ',');
 
-	initStringInfo(&list);
-	if (before != NULL)
-		appendStringInfo(&list, "%s,", before);
-	for (const char *c = entry; *c != '\0'; c++)
-	{
-		if (*c == ',')
-			appendStringInfoString(&list, "\\x2C");
-		else
-			appendStringInfoChar(&list, *c);
-	}
-	htable_migrate_set_option(relid, 0, option, list.data);
+	htable_migrate_set_option(relid, 0, option, before != NULL ? psprintf("%s,%s", before, escaped) : escaped);
 }
 
 /*
@@ -267,12 +264,15 @@ static bool
 hbase_table_lacks_family(const HtableMigration *migration, rc_bytes family)
 {
 	const HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
-	HtableConnection *connection = mapping != NULL ? htable_migrate_try_connect(migration->rel) : NULL;
-	const HtableFamilies *families = NULL;
+	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(migration->rel));
+	Oid			userid = htable_migrate_role_for_reading(migration->rel, serverid);
+	HtableConnection *connection;
+	const HtableFamilies *families;
 	rc_error	ignored;
 
-	if (connection == NULL)
+	if (mapping == NULL || !htable_session_can_connect(serverid, userid))
 		return false;
+	connection = htable_session_acquire(serverid, userid);
 	htable_session_own(connection);
 	families = htable_families_now(connection, mapping->table_name, FAMILY_LOOKUP_TIMEOUT_MS, &ignored);
 	htable_session_release_owned(connection);

@@ -175,13 +175,12 @@ void
 htable_migrate_notice_new_server(Oid serverid)
 {
 	const ForeignServer *server = GetForeignServer(serverid);
-	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
 	const char *updatable = htable_migrate_option_value(server->options, "updatable");
 	bool		names_cluster = htable_option_given(server->options, "quorum") != NULL ||
 		htable_option_given(server->options, "bootstrap") != NULL;
 	bool		writes = true;
 
-	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)) || !names_cluster ||
+	if (!htable_server_uses_our_wrapper(server) || !names_cluster ||
 		(updatable != NULL && parse_bool(updatable, &writes) && !writes))
 		return;
 	if (htable_option_given(server->options, "write_mode") == NULL)

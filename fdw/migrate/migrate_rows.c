@@ -36,15 +36,6 @@ htable_migrate_role_for_reading(Relation rel, Oid serverid)
 		owner : GetUserId();
 }
 
-HtableConnection *
-htable_migrate_try_connect(Relation rel)
-{
-	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(rel));
-	Oid			userid = htable_migrate_role_for_reading(rel, serverid);
-
-	return htable_session_can_connect(serverid, userid) ? htable_session_acquire(serverid, userid) : NULL;
-}
-
 /* ---- one row ---- */
 
 /* Decodes the next SQL row of the current HBase row into the slot.  Returns the slot, or NULL if no row is left. */

@@ -521,9 +521,8 @@ add_mirror_obstacle(HtableTableMove *move, const HtableMirror *mirror, char *sen
 static void
 find_mirror_obstacles(HtableTableMove *move)
 {
-	List	   *tables = htable_move_run_sql(move, SQL_WITH_PARTITIONED_ANCESTORS "TABLE whole");
+	List	   *tables = parse_oid_strings(htable_move_run_sql(move, SQL_WITH_PARTITIONED_ANCESTORS "TABLE whole"));
 	ListCell   *lc;
-	ListCell   *table;
 
 	foreach(lc, htable_mirrors_with_both_tables())
 	{
@@ -531,11 +530,8 @@ find_mirror_obstacles(HtableTableMove *move)
 
 		if (mirror->foreign == move->relid)
 			add_mirror_obstacle(move, mirror, psprintf("Mirror \"%s\" follows it.", get_rel_name(mirror->local)));
-		foreach(table, tables)
-		{
-			if (mirror->local == atooid(lfirst(table)))
-				add_mirror_obstacle(move, mirror, psprintf("Table \"%s\" is a mirror.", get_rel_name(mirror->local)));
-		}
+		if (list_member_oid(tables, mirror->local))
+			add_mirror_obstacle(move, mirror, psprintf("Table \"%s\" is a mirror.", get_rel_name(mirror->local)));
 	}
 }
 
