@@ -77,12 +77,6 @@ typedef struct ApplyWorkerTurn
 
 PGDLLEXPORT void htable_apply_main(Datum arg);
 
-static TimestampTz
-ms_from_now(int64 ms)
-{
-	return GetCurrentTimestamp() + ms * US_PER_MS;
-}
-
 /* Returns the end of a pause of BACKOFF_RUN_TIME_MULTIPLE times the job's run time, but of at least `least_ms`. */
 static TimestampTz
 backoff_end_time(const ApplyWorkerTurn *turn, int64 least_ms)

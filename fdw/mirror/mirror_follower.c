@@ -77,12 +77,6 @@ typedef struct FollowerWorkerState
 PGDLLEXPORT void htable_follower_main(Datum arg);
 
 static TimestampTz
-ms_from_now(int64 ms)
-{
-	return TimestampTzPlusMilliseconds(GetCurrentTimestamp(), ms);
-}
-
-static TimestampTz
 backoff_end_time(TimestampTz began, int least_ms)
 {
 	return ms_from_now(Max(Min(TimestampDifferenceMilliseconds(began,

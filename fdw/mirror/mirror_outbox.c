@@ -104,9 +104,7 @@ static void
 insert_outbox_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 {
 	Relation	table = open_outbox_if_table_mirrored(table_name);
-	bool		nulls[OUTBOX_COLUMNS] = {false};
 	Datum		values[OUTBOX_COLUMNS];
-	HeapTuple	row;
 
 	if (table == NULL)
 		return;
@@ -115,12 +113,10 @@ insert_outbox_entry(const char *table_name, rc_bytes keys, int nkeys, int64 ackn
 	values[OUTBOX_ACKNOWLEDGED] = Int64GetDatum(acknowledged);
 	values[OUTBOX_ROWS] = Int32GetDatum(nkeys);
 	values[OUTBOX_KEYS] = htable_bytes_datum(keys);
-	row = heap_form_tuple(RelationGetDescr(table), values, nulls);
 	/* There is no active snapshot during COMMIT, but TOAST needs one. */
 	PushActiveSnapshot(GetTransactionSnapshot());
-	CatalogTupleInsert(table, row);
+	htable_extension_table_insert(table, values);
 	PopActiveSnapshot();
-	heap_freetuple(row);
 	pfree(DatumGetPointer(values[OUTBOX_KEYS]));
 	table_close(table, NoLock);
 }

@@ -72,14 +72,13 @@ htable_changes_add_key(StringInfo keys, rc_bytes key)
 	appendBinaryStringInfo(keys, (const char *) key.data, (int) key.len);
 }
 
-static HeapTuple
-queue_entry_to_tuple(Relation table, rc_bytes name, const HtableQueueEntry *entry)
+static void
+insert_queue_entry(Relation table, rc_bytes name, XLogRecPtr id, const HtableQueueEntry *entry)
 {
 	const rc_changes *changes = &entry->changes;
-	bool		nulls[QUEUE_COLUMNS] = {false};
 	Datum		values[QUEUE_COLUMNS] = {
 		[QUEUE_TABLE_NAME] = htable_bytes_datum(name),
-		[QUEUE_ID] = LSNGetDatum(entry->id),
+		[QUEUE_ID] = LSNGetDatum(id),
 		[QUEUE_REGION] = htable_bytes_datum(changes->region),
 		[QUEUE_SEQUENCE] = UInt64GetDatum(Min(changes->sequence, ~QUEUE_ENTRY_WAS_READ_BIT) |
 										  (entry->was_read ? QUEUE_ENTRY_WAS_READ_BIT : 0)),
@@ -90,14 +89,7 @@ queue_entry_to_tuple(Relation table, rc_bytes name, const HtableQueueEntry *entr
 		[QUEUE_KEYS] = htable_bytes_datum(changes->keys)
 	};
 
-	return heap_form_tuple(RelationGetDescr(table), values, nulls);
-}
-
-static void
-insert_queue_entry(Relation table, rc_bytes name, HtableQueueEntry entry)
-{
-	entry.id = GetXLogInsertRecPtr();
-	CatalogTupleInsert(table, queue_entry_to_tuple(table, name, &entry));
+	htable_extension_table_insert(table, values);
 }
 
 void
@@ -108,7 +100,8 @@ htable_queue_add(const rc_changes *changes, int n)
 
 	for (int i = 0; i < n; i++)
 		if (changes[i].table.len > 0 && changes[i].table.data[0] != PRIVATE_LIST_PREFIX)
-			insert_queue_entry(table, changes[i].table, (HtableQueueEntry) {.received = now,.changes = changes[i]});
+			insert_queue_entry(table, changes[i].table, GetXLogInsertRecPtr(),
+							   &(HtableQueueEntry) {.received = now,.changes = changes[i]});
 	table_close(table, NoLock);
 }
 
@@ -248,7 +241,7 @@ htable_private_list_add(Oid local, HtablePerMirrorList list, const HtableQueueEn
 {
 	Relation	table = open_queue_table(RowExclusiveLock);
 
-	insert_queue_entry(table, htable_text_bytes(private_list_name(local, list)), *entry);
+	insert_queue_entry(table, htable_text_bytes(private_list_name(local, list)), GetXLogInsertRecPtr(), entry);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }
@@ -341,7 +334,7 @@ enforce_queue_size_limit(Relation table, const char *table_name)
 	end_queue_scan(&scan);
 	delete_entries_through_id(table_name, request.id);
 	request.changes.written = (uint64) ((waiting.oldest - htable_instant_timestamp(0)) / 1000);
-	CatalogTupleInsert(table, queue_entry_to_tuple(table, htable_text_bytes(table_name), &request));
+	insert_queue_entry(table, htable_text_bytes(table_name), request.id, &request);
 	ereport(LOG, (errmsg("the queue of HBase table \"%s\" has exceeded \"htable_fdw.mirror_queue_limit\"",
 						 htable_host_text(table_name)),
 				  errdetail("Mirrors that are this far behind will be compared with HBase.")));

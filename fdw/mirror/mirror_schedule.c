@@ -8,7 +8,6 @@
  */
 #include "mirror_workers.h"
 
-#include "common/hashfn.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
 #include "storage/shmem.h"
@@ -95,15 +94,9 @@ htable_mirror_attach_memory(void)
 /* ---- mirrors ---- */
 
 static uint64
-hash_table_name_bytes(rc_bytes table_name)
-{
-	return hash_bytes_extended(table_name.data, (int) table_name.len, 0);
-}
-
-static uint64
 hash_table_name_string(const char *table_name)
 {
-	return hash_table_name_bytes(htable_text_bytes(table_name));
+	return htable_hash_to_positive_bigint(htable_text_bytes(table_name));
 }
 
 static bool
@@ -207,7 +200,7 @@ htable_schedule_has_table(const char *table_name)
 void
 htable_schedule_table_mirrors_now(rc_bytes table_name)
 {
-	uint64		hash = hash_table_name_bytes(table_name);
+	uint64		hash = htable_hash_to_positive_bigint(table_name);
 	TimestampTz now = GetCurrentTimestamp();
 	bool		any = false;
 

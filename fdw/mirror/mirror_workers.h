@@ -7,6 +7,12 @@
 
 #include "mirror.h"
 
+static inline TimestampTz
+ms_from_now(int64 ms)
+{
+	return TimestampTzPlusMilliseconds(GetCurrentTimestamp(), ms);
+}
+
 /* ---- mirror_record.c: the file that names this server's replication peer ---- */
 
 #define HTABLE_PEER_FILE	"htable_fdw.peer"
