@@ -150,8 +150,7 @@ add_cell(MapWriter *writer, const HtableColumn *column, const rc_cell *cell)
 static bool
 belongs(const HtableColumn *column, const rc_cell *cell)
 {
-	if (cell->family.len != column->family.len ||
-		memcmp(cell->family.data, column->family.data, column->family.len) != 0)
+	if (!rc_bytes_equal(cell->family, column->family))
 		return false;
 	if (column->nkeys < 0)
 		return htable_map_has(column, cell->qualifier);

@@ -14,6 +14,7 @@
 
 #include "access/table.h"
 #include "catalog/pg_type.h"
+#include "lib/qunique.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -24,11 +25,8 @@ utf8_name(const char *name, Size len)
 {
 	char	   *copy = pnstrdup(name, len);
 	char	   *utf8 = pg_server_to_any(copy, len, PG_UTF8);
-	rc_bytes	bytes;
 
-	bytes.data = (const uint8_t *) utf8;
-	bytes.len = strlen(utf8);
-	return bytes;
+	return htable_text_bytes(utf8);
 }
 
 rc_bytes
@@ -435,11 +433,7 @@ collect_families(HtableMapping *mapping, const HtableTableOptions *table)
 
 	qsort(families, found, sizeof(rc_bytes), htable_bytes_order);
 	mapping->families = families;
-	for (int i = 0; i < found; i++)
-	{
-		if (i == 0 || htable_bytes_order(&families[i], &families[mapping->nfamilies - 1]) != 0)
-			families[mapping->nfamilies++] = families[i];
-	}
+	mapping->nfamilies = (int) qunique(families, found, sizeof(rc_bytes), htable_bytes_order);
 }
 
 /* Reads the declaration.  The types replace those of the catalog, unless they are NULL. */

@@ -202,6 +202,7 @@ HtableEncoder *
 htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared)
 {
 	HtableEncoder *encoder = palloc0(sizeof(HtableEncoder));
+	rc_cell		marker = {.family = mapping->marker_family,.qualifier = mapping->marker_qualifier};
 
 	encoder->mapping = mapping;
 	encoder->cells = palloc(sizeof(HtableColumn *) * Max(mapping->natts, 1));
@@ -210,7 +211,7 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 	encoder->nulls = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->clears_map = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->overwrites = cleared != NULL;
-	encoder->adds_marker = mapping->has_marker;
+	encoder->adds_marker = mapping->has_marker && !htable_cell_is_declared(mapping, &marker);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
@@ -233,14 +234,6 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 			encoder->writes_timestamp = true;
 		else if (column->kind == HTABLE_COLUMN_TTL)
 			encoder->writes_ttl = true;
-	}
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		HtableColumn *column = mapping->columns[i];
-
-		if (mapping->has_marker && column != NULL && column->kind == HTABLE_COLUMN_CELL &&
-			same_cell(mapping->marker_family, mapping->marker_qualifier, column))
-			encoder->adds_marker = false;
 	}
 	if (encoder->nmaps > MAX_MAPS)
 		ereport(ERROR,

@@ -257,14 +257,12 @@ modify_before(ModifyTableState *mtstate, ResultRelInfo *relinfo)
 static int
 place_of(const ModifyTable *plan, Index relation)
 {
-	int			place = 0;
 	ListCell   *lc;
 
 	foreach(lc, plan->resultRelations)
 	{
 		if (lfirst_int(lc) == (int) relation)
-			return place;
-		place++;
+			return foreach_current_index(lc);
 	}
 	elog(ERROR, "a relation to be written to is not in the plan");
 	return -1;
