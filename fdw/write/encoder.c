@@ -94,6 +94,16 @@ offset_view(const HtableRows *rows, int begin)
 	return (rc_bytes) {(const uint8_t *) (uintptr_t) begin, rows->bytes.len - begin};
 }
 
+/* Appends bytes to the buffer, and returns their offset view. */
+static inline rc_bytes
+append_bytes(HtableRows *rows, rc_bytes bytes)
+{
+	int			begin = rows->bytes.len;
+
+	appendBinaryStringInfo(&rows->bytes, (const char *) bytes.data, (int) bytes.len);
+	return offset_view(rows, begin);
+}
+
 static HtableRow *
 add_row(HtableRows *rows)
 {
@@ -322,14 +332,10 @@ encode_map(const HtableColumn *column, Datum value, HtableRows *rows)
 	while (htable_map_next(reader, &qualifier, &bytes))
 	{
 		rc_cell    *cell = add_cell(rows, column->family, (rc_bytes) {NULL, 0});
-		int			begin = rows->bytes.len;
 
 		cell->row.len = QUALIFIER_IS_OFFSET;
-		appendBinaryStringInfo(&rows->bytes, qualifier.data, qualifier.len);
-		cell->qualifier = offset_view(rows, begin);
-		begin = rows->bytes.len;
-		appendBinaryStringInfo(&rows->bytes, bytes.data, bytes.len);
-		cell->value = offset_view(rows, begin);
+		cell->qualifier = append_bytes(rows, htable_bytes_view(qualifier.data, qualifier.len));
+		cell->value = append_bytes(rows, htable_bytes_view(bytes.data, bytes.len));
 		resetStringInfo(&qualifier);
 		resetStringInfo(&bytes);
 	}
@@ -446,15 +452,6 @@ refuse_null(const HtableEncoder *encoder, const HtableColumn *column)
 					 quote_identifier(column->name))));
 }
 
-static rc_bytes
-append_null(const HtableColumn *column, HtableRows *rows)
-{
-	int			begin = rows->bytes.len;
-
-	appendBinaryStringInfo(&rows->bytes, (const char *) column->codec->null_form.data, column->codec->null_form.len);
-	return offset_view(rows, begin);
-}
-
 /*
  * NULL is a cell with the option "null", unless another column may give this cell a value.  In encoding "phoenix" it is
  * the empty cell if the column has a default.  An upsert that does not name the column must not overwrite its value.
@@ -477,7 +474,7 @@ encode_null(HtableEncoder *encoder, int i, const HtableStoredRow *stored, Htable
 			 htable_cell_is_marker(encoder->mapping,
 								   &(rc_cell) {.family = column->family,.qualifier = column->qualifier}))
 		return;
-	add_cell(rows, column->family, column->qualifier)->value = append_null(column, rows);
+	add_cell(rows, column->family, column->qualifier)->value = append_bytes(rows, column->codec->null_form);
 	encoder->nulls[i] = false;
 }
 
@@ -593,7 +590,7 @@ encode_value(const HtableMapping *mapping, TupleTableSlot *slot, HtableRows *row
 			first = column;
 	}
 	if (first == NULL && nullable != NULL)
-		*value = append_null(nullable, rows);
+		*value = append_bytes(rows, nullable->codec->null_form);
 	return first != NULL || nullable != NULL;
 }
 
@@ -768,10 +765,8 @@ htable_encode_changes(HtableEncoder *encoder, TupleTableSlot *slot, const Htable
 					  HtableRows *rows)
 {
 	HtableRow  *row = add_row(rows);
-	int			begin = rows->bytes.len;
 
-	appendBinaryStringInfo(&rows->bytes, (const char *) stored->key.data, (int) stored->key.len);
-	row->key = offset_view(rows, begin);
+	row->key = append_bytes(rows, stored->key);
 	take_moments(encoder, slot, row);
 	check_as_of(encoder->mapping, slot);
 	encode_columns(encoder, slot, stored, rows, row);
