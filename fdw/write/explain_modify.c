@@ -22,9 +22,11 @@ exactness(const HtableModify *modify)
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS)
 		return pstrdup("concurrent inserts are detected by the cell itself");
 	if (modify->sentinel.exists)
-		return psprintf("concurrent inserts are detected by %s %s", modify->sentinel.reason,
+		return psprintf("concurrent inserts are detected by %s %s",
+						modify->mapping->has_marker ? "row_marker" : "NOT NULL column",
 						sentinel_name(&modify->sentinel));
-	return psprintf("concurrent inserts are not detected: %s", modify->sentinel.reason);
+	return pstrdup("concurrent inserts are not detected: "
+				   "no row_marker, and no NOT NULL column whose values are never empty");
 }
 
 static const char *

@@ -155,7 +155,6 @@ typedef struct HtableSentinel
 	rc_bytes	family;
 	rc_bytes	qualifier;
 	const HtableColumn *column; /* NULL for a row marker that is not declared as a column */
-	const char *reason;			/* explanation for EXPLAIN */
 } HtableSentinel;
 
 typedef struct HtableInsert HtableInsert;

@@ -54,14 +54,9 @@ htablePlanForeignModify(PlannerInfo *root, ModifyTable *plan, Index relation, in
 static HtableSentinel
 find_sentinel(const HtableMapping *mapping)
 {
-	HtableSentinel sentinel = {0};
-
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
-	{
-		sentinel.reason = "the cell itself";
-		return sentinel;
-	}
-	for (int i = 0; i < mapping->natts && !sentinel.exists; i++)
+		return (HtableSentinel) {.exists = false};
+	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
@@ -71,24 +66,9 @@ find_sentinel(const HtableMapping *mapping)
 			? rc_bytes_equal(column->family, mapping->marker_family) &&
 			rc_bytes_equal(column->qualifier, mapping->marker_qualifier)
 			: htable_column_is_everywhere(column) && column->codec->never_empty)
-		{
-			sentinel.exists = true;
-			sentinel.column = column;
-			sentinel.family = column->family;
-			sentinel.qualifier = column->qualifier;
-			sentinel.reason = mapping->has_marker ? "row_marker" : "NOT NULL column";
-		}
+			return (HtableSentinel) {.exists = true, column->family, column->qualifier, column};
 	}
-	if (mapping->has_marker && !sentinel.exists)
-	{
-		sentinel.exists = true;
-		sentinel.family = mapping->marker_family;
-		sentinel.qualifier = mapping->marker_qualifier;
-		sentinel.reason = "row_marker";
-	}
-	if (!sentinel.exists)
-		sentinel.reason = "no row_marker, and no NOT NULL column whose values are never empty";
-	return sentinel;
+	return (HtableSentinel) {.exists = mapping->has_marker, mapping->marker_family, mapping->marker_qualifier};
 }
 
 /* ---- begin and end ---- */
