@@ -33,8 +33,6 @@ compares_values(const HtableTargetRel *target)
 
 	for (int i = 0; i < target->ncells; i++)
 		found = found || target->cells[i].compared;
-	for (int i = 0; i < target->nmaps; i++)
-		found = found || target->maps[i].compared;
 	return found;
 }
 
@@ -56,15 +54,13 @@ goes_along(const HtableChange *change, const HtableStoredRow *part)
 
 /* Returns the cells of the parts as one row. */
 static HtableStoredRow
-join_parts(const HtableStoredRow *parts, int n)
+join_parts(const HtableChange *change)
 {
+	const HtableStoredRow *parts = change->parts;
 	HtableStoredRow all = {.key = parts[0].key};
 
-	for (int i = 0; i < n; i++)
-		all.ncells += parts[i].ncells;
-	all.cells = palloc(sizeof(rc_cell) * all.ncells);
-	all.ncells = 0;
-	for (int i = 0; i < n; i++)
+	all.cells = palloc(sizeof(rc_cell) * change->part_cells);
+	for (int i = 0; i < change->nparts; i++)
 	{
 		memcpy(&all.cells[all.ncells], parts[i].cells, sizeof(rc_cell) * parts[i].ncells);
 		all.ncells += parts[i].ncells;
@@ -120,7 +116,7 @@ htable_delete_flush(HtableModify *modify)
 	if (change->nparts == 0)
 		return;
 	caller = MemoryContextSwitchTo(modify->temp);
-	all = join_parts(change->parts, change->nparts);
+	all = join_parts(change);
 	delete_versions(modify, &all);
 	change->nparts = change->part_cells = 0;
 	change->part_bytes = 0;
