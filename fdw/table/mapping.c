@@ -242,8 +242,6 @@ set_cell_part(HtableMapping *mapping, HtableColumn *column, int word)
 static bool
 make_cell_part(HtableMapping *mapping, HtableColumn *column, const char *given)
 {
-	if (given != NULL && strcmp(given, ":key") == 0)
-		return false;
 	for (int i = 0; i < lengthof(cell_words); i++)
 	{
 		if (given != NULL && strcmp(given, cell_words[i].word) == 0)

@@ -597,8 +597,6 @@ encode_value(const HtableMapping *mapping, TupleTableSlot *slot, HtableRows *row
 const char *
 htable_encoder_missing_part(const HtableMapping *mapping)
 {
-	if (mapping->options->shape != HTABLE_SHAPE_CELLS)
-		return NULL;
 	if (mapping->family == NULL && mapping->nfamilies == 0)
 		return ":family";
 	if (mapping->qualifier == NULL)

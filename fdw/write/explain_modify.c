@@ -65,7 +65,6 @@ static char *
 compared_columns(const HtableTargetRel *target)
 {
 	StringInfoData out;
-	const rc_bytes none = {NULL, 0};
 
 	initStringInfo(&out);
 	for (int i = 0; i < target->ncells; i++)
@@ -78,7 +77,7 @@ compared_columns(const HtableTargetRel *target)
 		const HtableColumn *map = target->maps[i].column;
 
 		if (target->maps[i].compared)
-			htable_append_column(&out, map->family, map->qualifier.len > 0 ? map->qualifier : none);
+			htable_append_column(&out, map->family, map->qualifier);
 	}
 	if (target->values)
 		appendStringInfo(&out, "%sthe value", out.len > 0 ? ", " : "");

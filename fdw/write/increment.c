@@ -165,14 +165,6 @@ make_condition(HtableIncrement *increment, HtableHost *host)
 /* ---- k ---- */
 
 static void
-raise_range(void)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-			 errmsg("bigint out of range")));
-}
-
-static void
 evaluate_amount(HtableDirect *direct)
 {
 	HtableIncrement *increment = (HtableIncrement *) direct;
@@ -237,7 +229,9 @@ add_to(const HtableIncrement *increment, const rc_cell *cell, HtableDirectKey *k
 		return codec->declares_null ? codec->null_form : (rc_bytes) {NULL, 0};
 	if (increment->wraps ? pg_sub_s64_overflow(DatumGetInt64(value), PG_INT64_MIN, &key->number) :
 		pg_add_s64_overflow(DatumGetInt64(value), increment->amount, &key->number))
-		raise_range();
+		ereport(ERROR,
+				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				 errmsg("bigint out of range")));
 	initStringInfo(&bytes);
 	codec->encode(codec, Int64GetDatum(key->number), &bytes);
 	return (rc_bytes) {(uint8_t *) bytes.data, bytes.len};

@@ -132,8 +132,8 @@ typedef struct HtableSingleCell
 	int			elements;		/* highest array position that is written */
 } HtableSingleCell;
 
-/* Adds the column to its HtableSingleCell in the list, creating that if needed, and returns it. */
-extern HtableSingleCell *htable_singlecell_add(List **cells, HtableColumn *column);
+/* Adds the column to its HtableSingleCell in the list, creating that if needed. */
+extern void htable_singlecell_add(List **cells, HtableColumn *column);
 
 /*
  * Appends the cell's value for a row to `out`, even if all columns are NULL.  Elements that are not written are copied

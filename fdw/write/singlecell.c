@@ -9,7 +9,7 @@
  */
 #include "modify.h"
 
-HtableSingleCell *
+void
 htable_singlecell_add(List **cells, HtableColumn *column)
 {
 	HtableSingleCell *cell = NULL;
@@ -33,7 +33,6 @@ htable_singlecell_add(List **cells, HtableColumn *column)
 	cell->columns = lappend(cell->columns, column);
 	cell->written = bms_add_member(cell->written, column->element);
 	cell->elements = Max(cell->elements, column->element);
-	return cell;
 }
 
 static void
