@@ -120,21 +120,16 @@ unwritten_change(const HtableIndexSet *set, rc_bytes key)
 	return pending != NULL && htable_get_net_change_of_row(pending, key, HTABLE_NEWEST, net) ? net : NULL;
 }
 
-typedef struct HolderSearch
-{
-	HtableMaintainedIndex *in;
-	rc_bytes	duplicate;		/* A value that two rows have; empty if there is none. */
-} HolderSearch;
-
+/* Sets *duplicate, unless it is set already, if another row has the entry's value. */
 static void
-note_holder(HolderSearch *search, const rc_bytes *key, const HtableIndexEntry *entry)
+note_holder(HtableMaintainedIndex *in, const rc_bytes *key, const HtableIndexEntry *entry, rc_bytes *duplicate)
 {
-	HtableKeyEntry *value = entry->key.len > 0 ? keymap_lookup(search->in->holders, entry->value) : NULL;
+	HtableKeyEntry *value = entry->key.len > 0 ? keymap_lookup(in->holders, entry->value) : NULL;
 
 	if (value == NULL)
 		return;
-	if (value->value != 0 && search->duplicate.len == 0)
-		search->duplicate = value->key;
+	if (value->value != 0 && duplicate->len == 0)
+		*duplicate = value->key;
 	value->value = PointerGetDatum(key);
 }
 
@@ -142,7 +137,7 @@ note_holder(HolderSearch *search, const rc_bytes *key, const HtableIndexEntry *e
 static rc_bytes
 find_holders(const HtableIndexSet *set, HtableMaintainedIndex *in)
 {
-	HolderSearch search = {in};
+	rc_bytes	duplicate = {0};
 	int			n;
 	const rc_bytes *keys = find_candidates(set, in, &n);
 	rc_bytes   *unknown = palloc_array(rc_bytes, n);
@@ -156,7 +151,7 @@ find_holders(const HtableIndexSet *set, HtableMaintainedIndex *in)
 		const rc_netrow *net = unwritten_change(set, keys[i]);
 
 		if (net != NULL && set->late_changes == NULL && htable_entry_after_change(set, in->index, keys[i], net, &entry))
-			note_holder(&search, &keys[i], &entry);
+			note_holder(in, &keys[i], &entry, &duplicate);
 		else
 			unknown[nunknown++] = keys[i];
 		MemoryContextReset(set->row_context);
@@ -167,11 +162,11 @@ find_holders(const HtableIndexSet *set, HtableMaintainedIndex *in)
 	for (int i = 0; i < nunknown; i++)
 	{
 		entry = htable_entry_of_row(set, in->index, unknown[i], stored[i], unwritten_change(set, unknown[i]), false);
-		note_holder(&search, &unknown[i], &entry);
+		note_holder(in, &unknown[i], &entry, &duplicate);
 		MemoryContextReset(set->row_context);
 	}
 	MemoryContextSwitchTo(caller);
-	return search.duplicate;
+	return duplicate;
 }
 
 /* ---- checks ---- */
