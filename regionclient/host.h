@@ -266,7 +266,7 @@ typedef struct rc_host
 	 */
 	rc_status	(*wait) (void *ctx, int fd, int64_t until, rc_wait_kind kind);
 	int64_t		(*now) (void *ctx);	/* monotonic clock, ms */
-	void		(*log) (void *ctx, rc_log_level level, const char *message);
+	void		(*log) (void *ctx, rc_log_level level, const char *message);	/* may be NULL */
 
 	/*
 	 * Reserves one file descriptor, or returns false.  can_wait means that the client can wait or do without, so the

@@ -63,14 +63,6 @@ standalone_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 	return RC_OK;
 }
 
-static void
-standalone_log(void *ctx, rc_log_level level, const char *message)
-{
-	(void) ctx;
-	(void) level;
-	(void) message;
-}
-
 static bool
 standalone_fd_acquire(void *ctx, bool can_wait)
 {
@@ -92,7 +84,6 @@ const rc_host rc_host_standalone = {
 	.free = standalone_free,
 	.wait = standalone_wait,
 	.now = standalone_now,
-	.log = standalone_log,
 	.fd_acquire = standalone_fd_acquire,
 	.fd_release = standalone_fd_release,
 };

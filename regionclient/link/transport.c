@@ -63,8 +63,9 @@ plain_socket_has_pending_output(const rc_transport *transport)
 	return false;
 }
 
+/* A bare socket has no memory to trim or free. */
 static void
-plain_socket_trim_buffers(rc_transport *transport)
+plain_socket_free(rc_transport *transport)
 {
 	(void) transport;
 }
@@ -76,18 +77,12 @@ plain_socket_describe_security(const rc_transport *transport, rc_security_state 
 	(void) state;
 }
 
-static void
-plain_socket_free(rc_transport *transport)
-{
-	(void) transport;
-}
-
 static const rc_transport_ops plain_ops = {
 	.step = plain_socket_handshake,
 	.send = plain_socket_send,
 	.recv = plain_socket_recv,
 	.wants_out = plain_socket_has_pending_output,
-	.trim = plain_socket_trim_buffers,
+	.trim = plain_socket_free,
 	.describe = plain_socket_describe_security,
 	.free = plain_socket_free,
 };

@@ -369,29 +369,13 @@ rc_frame_nested_exception(rc_bytes message, bool do_not_retry, rc_error *err)
 	return good;
 }
 
-static void *
-allocator_alloc(void *data, size_t size)
-{
-	const rc_host *host = data;
-
-	return host->alloc(host->ctx, size);
-}
-
-static void
-allocator_free(void *data, void *pointer)
-{
-	const rc_host *host = data;
-
-	host->free(host->ctx, pointer);
-}
-
 ProtobufCAllocator
 rc_protobuf_allocator(const rc_host *host)
 {
 	ProtobufCAllocator allocator = {
-		.alloc = allocator_alloc,
-		.free = allocator_free,
-		.allocator_data = (void *) host,
+		.alloc = host->alloc,
+		.free = host->free,
+		.allocator_data = host->ctx,
 	};
 
 	return allocator;
