@@ -172,11 +172,10 @@ rc_regionlist_read(rc_regionlist *list, int patience, const rc_region_view **reg
 	rc_status	status = RC_OK;
 
 	list->loads.retry.patience = patience;
-	if (list->scanner != NULL || list->walk != NULL)
-	{
-		status = list->walk != NULL ? read_region_of_meta(list, err) : read_regions(list, err);
-		rc_retry_restart(&list->loads.retry);
-	}
+	if (list->walk != NULL)
+		status = read_region_of_meta(list, err);
+	else if (list->scanner != NULL)
+		status = read_regions(list, err);
 	if (status == RC_OK)
 		status = rc_loads_read(&list->loads, err);
 	list->interrupted = status == RC_INTERRUPTED;

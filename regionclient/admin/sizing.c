@@ -32,7 +32,6 @@ struct rc_sizing
 	rc_buf		stop;
 	int			most_servers;
 	rc_regionwalk *walk;		/* This is NULL once the regions are listed. */
-	bool		interrupted;	/* the last call was */
 	rc_region  *listed[RC_PREFETCH_ROWS];
 	size_t		nlisted;
 	rc_loads	loads;
@@ -311,13 +310,10 @@ rc_sizing_read(rc_sizing *sizing, const rc_table_sizes **sizes, rc_error *err)
 	rc_status	status = RC_OK;
 
 	*sizes = result;
-	if (!sizing->interrupted)
-		rc_retry_restart(&loads->retry);
 	if (sizing->walk != NULL)
 		status = list_regions(sizing, err);
 	if (status == RC_OK)
 		status = rc_loads_read(loads, err);
-	sizing->interrupted = status == RC_INTERRUPTED;
 	result->listed = sizing->nlisted;
 	if (status != RC_OK)
 		return status;

@@ -75,12 +75,6 @@ rc_retry_call_expires(rc_retry *retry)
 }
 
 void
-rc_retry_alive(rc_retry *retry)
-{
-	retry->begun = false;
-}
-
-void
 rc_retry_progress(rc_retry *retry)
 {
 	retry->begun = false;
@@ -141,7 +135,6 @@ surface(rc_retry *retry, const rc_error *why, rc_error *err)
 {
 	int64_t		now = rc_client_now(retry->client);
 
-	begin(retry);
 	if (err != why)
 		*err = *why;
 	err->elapsed = now - retry->started;
@@ -187,7 +180,6 @@ rc_retry_failed(rc_retry *retry, const rc_error *why, rc_error *err)
 		retry->first = *why;
 	if (&retry->last != why)
 		retry->last = *why;
-	retry->retries++;
 	if (why->status == RC_NOT_SERVING)
 		retry->not_serving++;
 	if (hopeless(retry, info->action))

@@ -23,14 +23,13 @@ typedef struct rc_retry
 	int			moves;			/* of `tries`, failures that are retried without backoff */
 	int			not_serving;	/* of `tries`, failures that may indicate a disabled table */
 	int			holes;			/* of `tries`, holes found in hbase:meta (locate.c) */
-	uint64_t	retries;		/* total number of retries */
 	rc_error	first;			/* first failure since the last progress */
 	rc_error	last;
 } rc_retry;
 
 extern void rc_retry_init(rc_retry *retry, rc_client *client);
 
-/* Restarts the operation's timeout at its next use.  Called at the start of a public call. */
+/* Restarts the operation's timeout at its next use.  Called when a public call starts or a server responds. */
 extern void rc_retry_restart(rc_retry *retry);
 
 extern int64_t rc_retry_deadline(rc_retry *retry);
@@ -38,8 +37,7 @@ extern int64_t rc_retry_deadline(rc_retry *retry);
 /* Returns the time at which an RPC sent now times out. */
 extern int64_t rc_retry_call_expires(rc_retry *retry);
 
-/* Both restart the timeout because a server has responded. rc_retry_progress also resets the failure counts. */
-extern void rc_retry_alive(rc_retry *retry);
+/* Like rc_retry_restart, and also resets the failure counts. */
 extern void rc_retry_progress(rc_retry *retry);
 
 /* Returns RC_OK if the next attempt may start, RC_AGAIN during backoff, or RC_OPERATION_TIMEOUT. */

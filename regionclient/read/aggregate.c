@@ -44,7 +44,6 @@ struct rc_aggregate
 	void	   *ctx;
 	size_t		nstarted;		/* number of ranges started */
 	rc_buf		message;
-	bool		interrupted;	/* the previous rc_aggregate_run returned RC_INTERRUPTED */
 	rc_scanner_stats stats;
 	size_t		nslots;
 	range_in_progress slots[];
@@ -323,18 +322,12 @@ rc_aggregate_run(rc_aggregate *a, rc_error *err)
 {
 	rc_status	status;
 
-	for (size_t i = 0; i < a->nslots && !a->interrupted; i++)
-	{
-		if (a->slots[i].busy)
-			rc_retry_restart(&a->slots[i].rpc.retry);
-	}
 	while ((status = step_ranges_until_blocked(a, err)) == RC_AGAIN)
 	{
 		status = rc_client_wait(a->client, err);
 		if (status != RC_OK)
 			break;
 	}
-	a->interrupted = status == RC_INTERRUPTED;
 	return status;
 }
 

@@ -297,7 +297,7 @@ note_progress(rc_regionscan *scan, rc_retry *retry)
 	if (has_progress)
 		rc_retry_progress(retry);
 	else if (!scan->call_opens)
-		rc_retry_alive(retry);
+		rc_retry_restart(retry);
 	return has_progress;
 }
 
@@ -396,7 +396,7 @@ continue_check(rc_regionscan *scan, rc_reverse_verdict verdict, rc_retry *retry,
 
 	/* a verification that fails again and again must run into the timeout */
 	if (!scan->check.has_discarded)
-		rc_retry_alive(retry);
+		rc_retry_restart(retry);
 	if (verdict == RC_REVERSE_ACCEPT)
 	{
 		status = rc_reversecheck_accept(&scan->check, &scan->parsed, err);

@@ -57,7 +57,7 @@ static void
 restart_load_request_timeouts(rc_bulkload *load)
 {
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
-		rc_retry_alive(&load->lanes[i].rpc.retry);
+		rc_retry_restart(&load->lanes[i].rpc.retry);
 }
 
 static rc_status
