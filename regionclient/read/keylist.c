@@ -32,6 +32,7 @@
 
 #include <string.h>
 
+#include "regionclient/base/retry.h"
 #include "regionclient/cluster/locate.h"
 #include "keylocate.h"
 #include "multiget.h"
@@ -540,19 +541,18 @@ step(rc_getrun *run, const rc_row **row, rc_error *err)
 }
 
 rc_status
-rc_getrun_step(rc_getrun *run, rc_retry *retry, const rc_row **row, rc_error *err)
+rc_getrun_step(rc_getrun *run, bool fresh, const rc_row **row, rc_error *err)
 {
 	rc_wait_kind kind;
 	rc_status	status;
 
 	*row = NULL;
 	/* in each public call all clocks start anew */
-	for (size_t i = 0; i < run->nparts && !retry->begun; i++)
+	for (size_t i = 0; i < run->nparts && fresh; i++)
 		rc_retry_restart(&run->parts[i]->retry);
 	status = step(run, row, err);
 	if (status != RC_AGAIN)
 		return status;
-	rc_retry_deadline(retry);	/* which the clock of the call tells from now on */
 	kind = run->client->want_kind;
 	for (size_t i = 1; i < run->nparts; i++)
 		part_step(run, run->parts[i]);

@@ -6,7 +6,6 @@
 #define RC_GET_H
 
 #include "readspec.h"
-#include "regionclient/base/retry.h"
 
 typedef struct rc_getrun rc_getrun;
 
@@ -24,9 +23,8 @@ extern size_t rc_getrun_reach(const rc_readspec *spec, size_t at);
 extern rc_getrun *rc_getrun_create(const rc_readspec *spec, const rc_range *ranges, size_t n,
 								   uint64_t limit, rc_scanner_stats *stats);
 
-/* Returns RC_OK with the next row (NULL at the end), RC_AGAIN, or an error.  The row is valid until the next step. */
-extern rc_status rc_getrun_step(rc_getrun *run, rc_retry *retry,
-								const rc_row **row, rc_error *err);
+/* Gets the next row, like rc_series_step. */
+extern rc_status rc_getrun_step(rc_getrun *run, bool fresh, const rc_row **row, rc_error *err);
 
 /* Closes the run.  Outstanding Get responses are discarded; scans end as in rc_scanner_close. */
 extern void rc_getrun_close(rc_getrun *run, bool cancelled);

@@ -11,7 +11,6 @@
 
 #include "keylist.h"
 #include "overlap.h"
-#include "regionclient/base/retry.h"
 #include "regionclient/store/store.h"
 
 struct rc_series
@@ -27,7 +26,6 @@ struct rc_series
 	rc_overlap *scans;			/* the part in progress: one of the two, or none */
 	rc_getrun  *gets;
 	rc_storescan *files;		/* in place of both */
-	rc_retry	retry;
 };
 
 static void
@@ -166,8 +164,6 @@ rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err)
 {
 	if (series->files != NULL)
 		return step_in_files(series, row, err);
-	if (fresh)
-		rc_retry_restart(&series->retry);
 	for (;;)
 	{
 		rc_status	status = RC_OK;
@@ -183,7 +179,7 @@ rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err)
 		if (series->scans != NULL)
 			status = rc_overlap_step(series->scans, fresh, row, err);
 		else
-			status = rc_getrun_step(series->gets, &series->retry, row, err);
+			status = rc_getrun_step(series->gets, fresh, row, err);
 		series->given += *row != NULL;
 		if (status != RC_OK || *row != NULL)
 			return status;
@@ -201,8 +197,6 @@ rc_series_create(const rc_readspec *spec, rc_scanner_stats *stats)
 	RC_ASSERT(spec->as_listed || rc_ranges_ascend(spec->ranges, spec->nranges));
 	series->spec = spec;
 	series->stats = stats;
-	rc_retry_init(&series->retry, spec->client);
-	series->retry.patience = spec->patience;
 	if (spec->selection == NULL || (series->files = rc_storescan_create(spec->selection, stats)) != NULL)
 		return series;
 	rc_client_free(spec->client, series);
