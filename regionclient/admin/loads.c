@@ -60,9 +60,6 @@ rc_loads_free(rc_loads *loads)
 	rc_client_free(loads->client, loads->servers);
 	rc_client_free(loads->client, loads->regions);
 	rc_buf_free(&loads->table);
-	loads->servers = NULL;
-	loads->regions = NULL;
-	loads->nservers = loads->n = loads->allocated = 0;
 }
 
 /* ----- the servers ----- */

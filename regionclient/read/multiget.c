@@ -132,25 +132,22 @@ fill_get(const rc_multi *multi, Htable__Wire__Get *get, const get_key *k)
 	get->has_load_column_families_on_demand = spec->filtered;
 }
 
-static rc_status
+static void
 send_request(rc_multi *multi, get_batch *batch, rc_retry *retry,
 			 const char *method, const ProtobufCMessage *param)
 {
 	const rc_region *region = multi->asked[batch->first]->region;
 	rc_request	request = {0};
-	rc_status	status;
 
 	request.method = method;
 	request.kind = RC_WAIT_GET;
 	request.param = param;
 	request.priority = region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
-	status = rc_region_send(region, RC_CLIENT_SERVICE, &request, retry, &batch->call, &batch->send_error);
-	if (status == RC_OK)
+	if (rc_region_send(region, RC_CLIENT_SERVICE, &request, retry, &batch->call, &batch->send_error) == RC_OK)
 		multi->stats->rpcs++;
-	return status;
 }
 
-static rc_status
+static void
 send_get(rc_multi *multi, get_batch *batch, rc_retry *retry)
 {
 	Htable__Wire__GetRequest request = HTABLE__WIRE__GET_REQUEST__INIT;
@@ -163,7 +160,7 @@ send_get(rc_multi *multi, get_batch *batch, rc_retry *retry)
 	request.region = &region;
 	request.get = &get;
 	multi->stats->regions++;
-	return send_request(multi, batch, retry, "Get", &request.base);
+	send_request(multi, batch, retry, "Get", &request.base);
 }
 
 /* What a Multi of n Gets needs; there are at most as many regions as Gets. */
@@ -220,24 +217,25 @@ fill_multi(rc_multi *multi, const get_batch *batch, multi_arrays *m)
 	return nregions;
 }
 
-static rc_status
+static void
 send_multi(rc_multi *multi, get_batch *batch, rc_retry *retry)
 {
 	Htable__Wire__MultiRequest request = HTABLE__WIRE__MULTI_REQUEST__INIT;
 	multi_arrays m;
-	rc_status	status;
 
 	m.parts = rc_client_alloc(multi->client, batch->n * (sizeof(multi_parts) + 2 * sizeof(void *)));
 	if (m.parts == NULL)
-		return rc_no_memory(&batch->send_error);
+	{
+		rc_no_memory(&batch->send_error);
+		return;
+	}
 	m.actions = (Htable__Wire__Action **) (m.parts + batch->n);
 	m.region_actions = (Htable__Wire__RegionAction **) (m.actions + batch->n);
 	request.n_region_action = fill_multi(multi, batch, &m);
 	request.region_action = m.region_actions;
 	multi->stats->regions += request.n_region_action;
-	status = send_request(multi, batch, retry, "Multi", &request.base);
+	send_request(multi, batch, retry, "Multi", &request.base);
 	rc_client_free(multi->client, m.parts);
-	return status;
 }
 
 /* ----- batches ----- */

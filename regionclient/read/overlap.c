@@ -71,7 +71,6 @@ struct rc_overlap
 	bool		fed;			/* the last range was given */
 	bool		has_rest;
 	rc_range	rest;
-	bool		rest_is_cut;	/* it begins where a region does */
 	rc_region  *border;			/* whose key rest begins with, or NULL */
 	rc_region  *found;			/* holds the beginning of rest, or NULL: not looked up */
 	rc_locate	locate;
@@ -268,7 +267,6 @@ go_behind(rc_overlap *o, rc_region *region)
 {
 	rc_region_unref(o->border);
 	o->border = rc_region_ref(region);
-	o->rest_is_cut = true;
 	if (o->spec->reversed)
 	{
 		o->rest.stop = region->start;
@@ -298,9 +296,9 @@ find_region(rc_overlap *o, rc_error *err)
 
 	if (o->spec->reversed && (rest->stop.len == 0 || !rest->stop_inclusive))
 		mode = RC_LOCATE_BEFORE;
-	else if (!o->spec->reversed && (o->rest_is_cut || (rest->start.len == 0 && o->spec->whole)))
+	else if (!o->spec->reversed && (o->border != NULL || (rest->start.len == 0 && o->spec->whole)))
 		mode = RC_LOCATE_RUN;
-	o->locate.ahead = rc_readspec_ahead(o->spec, rest, o->rest_is_cut);
+	o->locate.ahead = rc_readspec_ahead(o->spec, rest, o->border != NULL);
 	return rc_locate_step(&o->locate, o->spec->table, o->spec->reversed ? rest->stop : rest->start,
 						  mode, &o->retry, &o->found, err);
 }
@@ -360,7 +358,6 @@ add_lanes(rc_overlap *o)
 			if (o->fed)
 				return;
 			o->has_rest = true;
-			o->rest_is_cut = false;
 		}
 		status = cut(o, &o->error);
 		if (status == RC_AGAIN)

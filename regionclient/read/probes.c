@@ -218,7 +218,6 @@ rc_probes_next(rc_probes *probes, size_t *range, const rc_row **row, rc_error *e
 		return rc_error_set(err, RC_INVALID, "the reads have failed before");
 	if (!probes->interrupted)
 		restart_all(probes);
-	probes->interrupted = false;
 	while (probes->at < probes->spec.nranges)
 	{
 		status = next_of_oldest(probes, row, err);

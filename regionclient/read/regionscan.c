@@ -706,11 +706,7 @@ rc_regionscan_blame(rc_regionscan *scan, rc_error *err)
 rc_status
 rc_regionscan_turn(rc_regionscan *scan, rc_error *err)
 {
-	rc_status	status = rc_scanrows_turn(&scan->rows, err);
-
-	if (status != RC_OK && status != RC_AGAIN)
-		blame(scan, rc_scanrows_region(&scan->rows), err);
-	return status;
+	return rc_scanrows_turn(&scan->rows, err);
 }
 
 bool

@@ -87,7 +87,6 @@ begin_call(rc_scanner *scanner, bool *fresh, const rc_row **row, rc_error *err)
 	if (scanner->failed)
 		return rc_error_set(err, RC_INVALID, "the scanner has failed before");
 	*fresh = !scanner->interrupted;
-	scanner->interrupted = false;
 	return RC_OK;
 }
 

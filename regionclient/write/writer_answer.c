@@ -495,11 +495,9 @@ complete_batch(rc_writer *writer, write_batch *batch)
 	rc_write_batch_recycle(writer, batch);
 }
 
-bool
+void
 rc_write_take_answers(rc_writer *writer)
 {
-	bool		any = false;
-
 	for (write_batch **at = &writer->flying; *at != NULL;)
 	{
 		write_batch *batch = *at;
@@ -511,7 +509,5 @@ rc_write_take_answers(rc_writer *writer)
 		}
 		*at = batch->next;
 		complete_batch(writer, batch);
-		any = true;
 	}
-	return any;
 }

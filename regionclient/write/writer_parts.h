@@ -475,8 +475,8 @@ extern bool rc_write_process_endpoint_probe(rc_writer *writer, const rc_call *pr
 
 /* ----- answers: writer_answer.c ----- */
 
-/* Processes the responses that have arrived.  Returns whether there were any. */
-extern bool rc_write_take_answers(rc_writer *writer);
+/* Processes the responses that have arrived. */
+extern void rc_write_take_answers(rc_writer *writer);
 
 /* ----- outcomes: writer_outcome.c ----- */
 
