@@ -161,14 +161,6 @@ link_connected(rc_link *link)
 
 /* ----- writing ----- */
 
-/* The connection ends because of what a transport says. */
-static void
-link_broken(rc_link *link, rc_error *err)
-{
-	snprintf(err->server, sizeof(err->server), "%s", link->name);
-	rc_link_fail(link, err);
-}
-
 static void
 link_write(rc_link *link)
 {
@@ -188,7 +180,7 @@ link_write(rc_link *link)
 		{
 			/* a server that does not want us says why before it closes */
 			rc_link_read(link);
-			link_broken(link, &err);
+			rc_link_fail(link, &err);
 			return;
 		}
 		rc_outbox_sent(&link->out, sent);
@@ -229,7 +221,7 @@ link_login(rc_link *link)
 		link_connect(link, ECONNREFUSED, false);
 	}
 	else
-		link_broken(link, &err);
+		rc_link_fail(link, &err);
 }
 
 static void
@@ -521,7 +513,7 @@ rc_link_tick(rc_link *link, int64_t now)
 		rc_error	err;
 
 		rc_login_late(link, &err);
-		link_broken(link, &err);
+		rc_link_fail(link, &err);
 	}
 	if (link->state == LINK_LOGIN && rc_login_wants_ticket(link))
 		link_login(link);

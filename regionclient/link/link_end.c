@@ -179,7 +179,6 @@ rc_link_fail_with(rc_link *link, rc_status status, const char *message)
 	rc_error	err;
 
 	rc_error_set(&err, status, "%s", message);
-	snprintf(err.server, sizeof(err.server), "%s", link->name);
 	rc_link_fail(link, &err);
 }
 

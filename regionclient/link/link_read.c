@@ -54,8 +54,6 @@ answer_deliver(rc_link *link, const rc_response *response, rc_chunk *frame, size
 		return;
 	}
 	rc_frame_exception(response, &err);
-	if (err.status != RC_REGION_MOVED)
-		err.server[0] = '\0';	/* rc_link_fail_call puts this server */
 	rc_link_fail_call(link, call, &err);
 }
 
