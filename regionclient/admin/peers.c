@@ -126,24 +126,15 @@ get_nth_peer_setting(const rc_peer *peer, size_t n, peer_setting *found)
 }
 
 /*
- * Appends the cluster key prefix "host:port,host:port:/htable_fdw/".  Every host gets an explicit port, or HBase
- * would use the last host's.
+ * Appends the cluster key prefix "host:port,host:port:/htable_fdw/".  rc_client_open has given every host an explicit
+ * port, or HBase would use the last host's.
  */
 static void
 put_cluster_key_prefix(rc_buf *out, const char *quorum)
 {
-	bool		has_port = false;
+	const char *members = quorum != NULL ? quorum : ":2181";
 
-	for (const char *p = quorum != NULL ? quorum : "";; p++)
-	{
-		if ((*p == ',' || *p == '\0') && !has_port)
-			rc_buf_put(out, ":2181", strlen(":2181"));
-		if (*p == '\0')
-			break;
-		has_port = *p == ':' || (has_port && *p != ',' && *p != ']');
-		if (*p != ' ')
-			rc_buf_put_u8(out, (uint8_t) *p);
-	}
+	rc_buf_put(out, members, strlen(members));
 	rc_buf_put(out, ":" RC_PEER_PARENT_ZNODE, strlen(":" RC_PEER_PARENT_ZNODE));
 }
 
