@@ -46,12 +46,12 @@ static const char *const methods[QUESTIONS] = {
 struct rc_bootstrap
 {
 	rc_client  *client;
-	rc_server_name *servers;
 	size_t		nservers;
 	size_t		at;				/* the one being asked, or asked last */
 	size_t		asked;			/* in this run, the one being asked included */
 	rc_call    *calls[QUESTIONS];
 	rc_error	error;			/* why the last one did not answer */
+	rc_server_name servers[];
 };
 
 /* ----- answers ----- */
@@ -274,25 +274,18 @@ take_member(rc_server_name *server, const char *member, size_t len)
 }
 
 rc_bootstrap *
-rc_bootstrap_create(rc_client *client, rc_error *err)
+rc_bootstrap_create(rc_client *client)
 {
-	rc_bootstrap *bootstrap = rc_client_alloc(client, sizeof(rc_bootstrap));
+	rc_bootstrap *bootstrap;
 	const char *list = client->config.bootstrap;
 	size_t		n = 1;
 
 	for (const char *p = list; *p != '\0'; p++)
 		n += *p == ',';
-	if (bootstrap != NULL)
-	{
-		bootstrap->client = client;
-		bootstrap->servers = rc_client_alloc(client, n * sizeof(rc_server_name));
-	}
-	if (bootstrap == NULL || bootstrap->servers == NULL)
-	{
-		rc_client_free(client, bootstrap);
-		rc_no_memory(err);
+	bootstrap = rc_client_alloc(client, sizeof(rc_bootstrap) + n * sizeof(rc_server_name));
+	if (bootstrap == NULL)
 		return NULL;
-	}
+	bootstrap->client = client;
 	for (const char *member = list; bootstrap->nservers < n; bootstrap->nservers++)
 	{
 		size_t		len = strcspn(member, ",");
@@ -311,6 +304,5 @@ rc_bootstrap_destroy(rc_bootstrap *bootstrap)
 	if (bootstrap == NULL)
 		return;
 	rc_bootstrap_stop(bootstrap);
-	rc_client_free(bootstrap->client, bootstrap->servers);
 	rc_client_free(bootstrap->client, bootstrap);
 }

@@ -10,8 +10,8 @@
 
 typedef struct rc_bootstrap rc_bootstrap;
 
-/* Creates the lookup state from the client's configuration.  Returns NULL with err set on failure. */
-extern rc_bootstrap *rc_bootstrap_create(rc_client *client, rc_error *err);
+/* Creates the lookup state from the client's configuration.  Returns NULL if out of memory. */
+extern rc_bootstrap *rc_bootstrap_create(rc_client *client);
 extern void rc_bootstrap_destroy(rc_bootstrap *bootstrap);
 
 /* Starts looking up hbase:meta and the master, at the bootstrap server after the one that was asked last. */

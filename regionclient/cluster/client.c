@@ -422,8 +422,8 @@ open_parts(rc_client *client, const rc_config *config, rc_error *err)
 	client->regions = rc_regions_create(client);
 	if (client->regions == NULL)
 		return rc_no_memory(err);
-	client->registry = rc_registry_create(client, err);
-	return client->registry == NULL ? err->status : open_epoll(client, err);
+	client->registry = rc_registry_create(client);
+	return client->registry == NULL ? rc_no_memory(err) : open_epoll(client, err);
 }
 
 static rc_status
@@ -489,8 +489,6 @@ rc_client_forget_table(rc_client *client, rc_bytes table)
 void
 rc_client_close(rc_client *client)
 {
-	rc_host		host;
-
 	if (client == NULL)
 		return;
 	while (client->children != NULL)
@@ -519,6 +517,5 @@ rc_client_close(rc_client *client)
 	rc_client_free(client, (char *) client->config.hosts);
 	rc_client_free(client, (char *) client->config.user);
 	rc_client_free(client, (char *) client->config.quorum_program);
-	host = client->host;
-	host.free(host.ctx, client);
+	rc_client_free(client, client);
 }

@@ -302,18 +302,15 @@ rc_registry_cluster_id(rc_registry *registry)
 }
 
 rc_registry *
-rc_registry_create(rc_client *client, rc_error *err)
+rc_registry_create(rc_client *client)
 {
 	rc_registry *registry = rc_client_alloc(client, sizeof(rc_registry));
 
 	if (registry == NULL)
-	{
-		rc_no_memory(err);
 		return NULL;
-	}
 	registry->client = client;
 	rc_quorum_init(&registry->quorum, client);
-	if (client->config.bootstrap == NULL || (registry->bootstrap = rc_bootstrap_create(client, err)) != NULL)
+	if (client->config.bootstrap == NULL || (registry->bootstrap = rc_bootstrap_create(client)) != NULL)
 		return registry;
 	rc_client_free(client, registry);
 	return NULL;

@@ -14,7 +14,7 @@
 
 typedef struct rc_registry rc_registry;
 
-extern rc_registry *rc_registry_create(rc_client *client, rc_error *err);
+extern rc_registry *rc_registry_create(rc_client *client);	/* returns NULL if out of memory */
 extern void rc_registry_destroy(rc_registry *registry);
 
 /*
