@@ -448,6 +448,22 @@ halt_held(rc_writer *writer)
 	}
 }
 
+/* Moves all unfinished actions that are not in flight to writer->unplaced. */
+static void
+gather_waiting_actions(rc_writer *writer)
+{
+	write_action *action;
+
+	halt_held(writer);
+	while ((action = rc_write_lanes_drain(writer)) != NULL)
+		write_list_put(&writer->unplaced, action);
+	for (write_retry *retry = writer->retries; retry != NULL; retry = retry->next)
+	{
+		write_list_join(&writer->unplaced, &retry->resting);
+		memset(&retry->resting, 0, sizeof(retry->resting));
+	}
+}
+
 void
 rc_writer_halt(rc_writer *writer)
 {
@@ -457,14 +473,7 @@ rc_writer_halt(rc_writer *writer)
 	writer->halted = true;
 	rc_locate_reset(&writer->locate);
 	writer->nsorted = 0;
-	halt_held(writer);
-	while ((action = rc_write_lanes_drain(writer)) != NULL)
-		write_list_put(&writer->unplaced, action);
-	for (write_retry *retry = writer->retries; retry != NULL; retry = retry->next)
-	{
-		write_list_join(&writer->unplaced, &retry->resting);
-		memset(&retry->resting, 0, sizeof(retry->resting));
-	}
+	gather_waiting_actions(writer);
 	while ((action = write_list_take(&writer->unplaced)) != NULL)
 		not_sent(writer, action);
 }
@@ -489,27 +498,6 @@ list_free(rc_writer *writer, write_list *list)
 		rc_write_action_free(writer, action);
 }
 
-/* Everything that waits; what is held is not in the lists. */
-static void
-actions_free(rc_writer *writer)
-{
-	write_action *action;
-
-	halt_held(writer);
-	list_free(writer, &writer->unplaced);
-	list_free(writer, &writer->done);
-	while ((action = rc_write_lanes_drain(writer)) != NULL)
-		rc_write_action_free(writer, action);
-	for (write_retry *retry = writer->retries, *next; retry != NULL; retry = next)
-	{
-		/* it ends with the last of its actions */
-		write_list	resting = retry->resting;
-
-		next = retry->next;
-		list_free(writer, &resting);
-	}
-}
-
 static void
 writer_release(rc_child *child)
 {
@@ -518,7 +506,9 @@ writer_release(rc_child *child)
 
 	drop_given(writer);
 	rc_locate_reset(&writer->locate);
-	actions_free(writer);
+	gather_waiting_actions(writer);
+	list_free(writer, &writer->unplaced);
+	list_free(writer, &writer->done);
 	rc_write_batches_free(writer, writer->cancelled);
 	rc_write_lanes_free(writer);
 	rc_client_free(client, writer->rows.slots);

@@ -472,10 +472,7 @@ void
 rc_write_lanes_free(rc_writer *writer)
 {
 	for (size_t i = 0; i < writer->nlanes; i++)
-	{
-		rc_region_unref(writer->lanes[i]->region);
-		rc_client_free(writer->client, writer->lanes[i]);
-	}
+		lane_free(writer, writer->lanes[i]);
 	rc_client_free(writer->client, writer->lanes);
 	while (writer->targets != NULL)
 	{
