@@ -282,11 +282,16 @@ rc_admin_ask_descriptor(rc_admin *admin, rc_bytes table, rc_error *err)
 	return rc_admin_ask(admin, &q, err);
 }
 
-static rc_status
-read_descriptor(rc_admin *admin, rc_bytes table, rc_table_desc **desc, rc_error *err)
+rc_status
+rc_admin_describe_families(rc_admin *admin, rc_bytes table, rc_table_desc **desc, rc_error *err)
 {
-	rc_status	status = rc_admin_ask_descriptor(admin, table, err);
+	rc_status	status;
 
+	*desc = NULL;
+	if (admin->client->snapshot != NULL)
+		return rc_snapshot_describe(admin->client->snapshot, admin->results, desc, err);
+	rc_admin_begin(admin, ADMIN_DESCRIPTOR);
+	status = rc_admin_ask_descriptor(admin, table, err);
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
 	status = rc_descriptor_parse(admin->results, admin->client->config.max_response_size,
@@ -307,17 +312,7 @@ rc_admin_describe_table(rc_admin *admin, rc_bytes table, rc_table_desc **desc, r
 	rc_admin_begin(admin, ADMIN_STATE);
 	if (admin->phase == ADMIN_STATE)
 		status = rc_admin_ask_state(admin, table, ADMIN_DESCRIPTOR, err);
-	return status == RC_OK ? read_descriptor(admin, table, desc, err) : status;
-}
-
-rc_status
-rc_admin_describe_families(rc_admin *admin, rc_bytes table, rc_table_desc **desc, rc_error *err)
-{
-	*desc = NULL;
-	if (admin->client->snapshot != NULL)
-		return rc_snapshot_describe(admin->client->snapshot, admin->results, desc, err);
-	rc_admin_begin(admin, ADMIN_DESCRIPTOR);
-	return read_descriptor(admin, table, desc, err);
+	return status == RC_OK ? rc_admin_describe_families(admin, table, desc, err) : status;
 }
 
 rc_status

@@ -65,19 +65,11 @@ rc_loads_free(rc_loads *loads)
 /* ----- the servers ----- */
 
 static int
-compare_servers(const rc_server_name *a, const rc_server_name *b)
-{
-	int			cmp = strcmp(a->host, b->host);
-
-	return cmp != 0 ? cmp : (int) a->port - (int) b->port;
-}
-
-static int
 compare_regions(const void *a, const void *b)
 {
 	const rc_region *x = ((const rc_loads_region *) a)->region;
 	const rc_region *y = ((const rc_loads_region *) b)->region;
-	int			cmp = compare_servers(&x->server->name, &y->server->name);
+	int			cmp = rc_server_compare(x->server, y->server);
 
 	return cmp != 0 ? cmp : rc_bytes_compare(x->name, y->name);
 }

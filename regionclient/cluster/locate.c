@@ -537,6 +537,14 @@ ask_for_regions(const look *k, rc_error *err)
 }
 
 static rc_status
+keep_waiting(const look *k)
+{
+	rc_client_want_also(k->l->client, rc_retry_deadline(k->retry));
+	*k->wait = true;
+	return RC_AGAIN;
+}
+
+static rc_status
 step_meta(const look *k, rc_error *err)
 {
 	rc_error	why;
@@ -546,12 +554,8 @@ step_meta(const look *k, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	status = rc_registry_step(k->l->client->registry, false, &k->l->registry_run, &k->l->server, &why);
-	*k->wait = status == RC_AGAIN;
 	if (status == RC_AGAIN)
-	{
-		rc_client_want_also(k->l->client, rc_retry_deadline(k->retry));
-		return RC_AGAIN;
-	}
+		return keep_waiting(k);
 	if (status != RC_OK)
 		return attempt_failed(k, &why, true, err);
 	if (rc_bytes_is(k->table, RC_META_TABLE))
@@ -561,14 +565,6 @@ step_meta(const look *k, rc_error *err)
 	if (send_state(k, &why) != RC_OK)
 		return meta_failed(k, &why, err);
 	k->l->phase = RC_LOCATE_STATE;
-	return RC_AGAIN;
-}
-
-static rc_status
-keep_waiting(const look *k)
-{
-	rc_client_want_also(k->l->client, rc_retry_deadline(k->retry));
-	*k->wait = true;
 	return RC_AGAIN;
 }
 
@@ -663,7 +659,7 @@ fall_back(const look *k, rc_error *err)
 	rc_region  *region = l->refresh ? NULL : rc_regions_doubted(client->regions, k->table, k->key, k->mode == RC_LOCATE_BEFORE);
 	int			patience = client->config.operation_timeout / 3;
 
-	if (region == NULL || (region->server->name.port == l->server.port && strcmp(region->server->name.host, l->server.host) == 0))
+	if (region == NULL || rc_server_name_equal(&region->server->name, &l->server))
 		return RC_AGAIN;
 	if (l->falls_back_at == 0)
 	{

@@ -8,6 +8,8 @@
 #ifndef RC_SERVERS_H
 #define RC_SERVERS_H
 
+#include <string.h>
+
 #include "regionclient/base/capabilities.h"
 #include "regionclient/base/core.h"
 
@@ -32,6 +34,15 @@ struct rc_server
 	uint64_t	mark;			/* set to a new rc_client.marks value to count distinct servers */
 	int			tally;			/* scratch counter for the code that set `mark` */
 };
+
+/* Orders servers by host and port. */
+static inline int
+rc_server_compare(const rc_server *a, const rc_server *b)
+{
+	int			cmp = a == b ? 0 : strcmp(a->name.host, b->name.host);
+
+	return cmp != 0 ? cmp : (int) a->name.port - (int) b->name.port;
+}
 
 /* Returns the server, without taking a reference, or NULL if it is unknown. */
 extern rc_server *rc_server_find(const rc_client *client, const char *host, uint16_t port);

@@ -241,19 +241,11 @@ send_multi(rc_multi *multi, get_batch *batch, rc_retry *retry)
 /* ----- batches ----- */
 
 static int
-compare_server(const rc_region *a, const rc_region *b)
-{
-	int			cmp = a->server == b->server ? 0 : strcmp(a->server->name.host, b->server->name.host);
-
-	return cmp != 0 ? cmp : (int) a->server->name.port - (int) b->server->name.port;
-}
-
-static int
 compare_asked(const void *a, const void *b)
 {
 	const get_key *x = *(get_key *const *) a;
 	const get_key *y = *(get_key *const *) b;
-	int			cmp = compare_server(x->region, y->region);
+	int			cmp = rc_server_compare(x->region->server, y->region->server);
 
 	/* keys as they were listed may go to and fro between regions */
 	if (cmp == 0)
@@ -302,7 +294,7 @@ make_batches(rc_multi *multi)
 	qsort(multi->asked, multi->nasked, sizeof(get_key *), compare_asked);
 	for (size_t i = 1; i <= multi->nasked; i++)
 	{
-		if (i < multi->nasked && compare_server(multi->asked[first]->region, multi->asked[i]->region) == 0)
+		if (i < multi->nasked && multi->asked[first]->region->server == multi->asked[i]->region->server)
 			continue;
 		if (!split_server(multi, first, i - first))
 			return false;

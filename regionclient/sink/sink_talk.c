@@ -19,6 +19,7 @@
 #include "regionclient/wire/peer_master.h"
 #include "regionclient/wire/replication.h"
 #include "regionclient/wire/sasl.h"
+#include "regionclient/wire/served_call.h"
 
 /* Socket timeouts during the login and after it.  HBase itself closes a connection after two idle minutes. */
 #define LOGIN_TIMEOUT_SECS	20
@@ -223,7 +224,11 @@ answer_replication_call(sink_connection *t, bool (*keep) (rc_bytes changes), rc_
 	t->transport->ops->trim(t->transport);
 	kept = t->out.len == 0 || keep(rc_buf_bytes(&t->out));
 	rc_buf_reset(&t->out);
-	rc_replication_put_response(&t->out, id, kept ? NULL : "PostgreSQL cannot keep these changes at present");
+	/* After an exception, HBase resends the entries. */
+	if (kept)
+		rc_served_call_answer(&t->out, id, rc_bytes_cstr(""));
+	else
+		rc_served_call_refuse(&t->out, id, "PostgreSQL cannot keep these changes at present");
 	return send_output_buffer(t, err);
 }
 

@@ -55,7 +55,6 @@ typedef enum filter_kind
 	CELL,
 	COLUMN_VALUE,
 	COLUMN_PREFIX,
-	COLUMN_STAND_IN,
 	COLUMN_PATTERN,
 	COLUMN_EXISTS,
 	ONE_TIME,
@@ -77,7 +76,6 @@ static const char *const java_classes[] = {
 	[CELL] = JAVA_FILTER("ColumnValueFilter"),
 	[COLUMN_VALUE] = JAVA_FILTER("SingleColumnValueFilter"),
 	[COLUMN_PREFIX] = JAVA_FILTER("SingleColumnValueFilter"),
-	[COLUMN_STAND_IN] = JAVA_FILTER("SingleColumnValueFilter"),
 	[COLUMN_PATTERN] = JAVA_FILTER("SingleColumnValueFilter"),
 	[COLUMN_EXISTS] = JAVA_FILTER("SingleColumnValueFilter"),
 	[ONE_TIME] = JAVA_FILTER("DependentColumnFilter"),
@@ -205,8 +203,7 @@ rc_filter_column_prefix(const rc_host *host, rc_bytes family, rc_bytes qualifier
 rc_filter *
 rc_filter_column_stand_in(const rc_host *host, rc_bytes family, rc_bytes qualifier, bool stands_in)
 {
-	return column_new(host, COLUMN_STAND_IN, family, qualifier, stands_in ? RC_EQUAL : RC_NOT_EQUAL,
-					  rc_bytes_of(NULL, 0), true);
+	return rc_filter_column_pattern(host, family, qualifier, STAND_IN, stands_in);
 }
 
 /* Appends bytes as a pattern has them. */
@@ -457,10 +454,10 @@ put_comparing(const rc_filter *filter, rc_buf *body)
 
 	rc_buf_init(&inner, filter->host);
 	comparator.name = JAVA_FILTER("NullComparator");
-	if (filter->kind == COLUMN_STAND_IN || filter->kind == COLUMN_PATTERN || filter->kind == KEY_PATTERN)
+	if (filter->kind == COLUMN_PATTERN || filter->kind == KEY_PATTERN)
 	{
 		comparator.name = JAVA_FILTER("RegexStringComparator");
-		put_pattern(filter->kind == COLUMN_STAND_IN ? rc_bytes_cstr(STAND_IN) : filter->operand, &inner);
+		put_pattern(filter->operand, &inner);
 	}
 	else if (filter->kind != COLUMN_EXISTS)
 	{
@@ -562,7 +559,6 @@ put_filter(const rc_filter *filter, rc_buf *out, int depth)
 		case CELL:
 		case COLUMN_VALUE:
 		case COLUMN_PREFIX:
-		case COLUMN_STAND_IN:
 		case COLUMN_PATTERN:
 		case COLUMN_EXISTS:
 			put_comparing(filter, &body);

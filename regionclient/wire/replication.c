@@ -250,12 +250,3 @@ rc_replication_parse_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc
 		return malformed_call_error(err);
 	return changes->failed ? rc_no_memory(err) : RC_OK;
 }
-
-void
-rc_replication_put_response(rc_buf *out, uint32_t call_id, const char *refusal)
-{
-	if (refusal != NULL)
-		rc_served_call_refuse(out, call_id, refusal);
-	else
-		rc_served_call_answer(out, call_id, rc_bytes_cstr(""));
-}

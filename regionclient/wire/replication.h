@@ -19,7 +19,4 @@ extern rc_status rc_replication_check_header(rc_bytes header, rc_error *err);
  */
 extern rc_status rc_replication_parse_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error *err);
 
-/* Appends a complete response frame: an exception if `refusal` is not NULL, after which HBase resends the entries. */
-extern void rc_replication_put_response(rc_buf *out, uint32_t call_id, const char *refusal);
-
 #endif							/* RC_REPLICATION_H */

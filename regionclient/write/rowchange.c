@@ -194,19 +194,6 @@ rc_netrow_has_writes(const rc_netrow *net)
 
 /* ----- reading ----- */
 
-static rc_cell
-cell_as_readers_see_it(const rc_net_cell *net, rc_bytes key)
-{
-	return (rc_cell) {
-		.row = key,
-		.family = net->family,
-		.qualifier = net->qualifier,
-		.value = net->value,
-		.timestamp = (uint64_t) net_cell_timestamp(net),
-		.type = RC_CELL_PUT
-	};
-}
-
 bool
 rc_netrow_apply_to_stored(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 						  const rc_net_families *families, rc_row *shown)

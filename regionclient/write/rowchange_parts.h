@@ -40,6 +40,19 @@ net_cell_timestamp(const rc_net_cell *cell)
 	return cell->timestamp >= 0 ? cell->timestamp : cell->shown;
 }
 
+static inline rc_cell
+cell_as_readers_see_it(const rc_net_cell *net, rc_bytes key)
+{
+	return (rc_cell) {
+		.row = key,
+		.family = net->family,
+		.qualifier = net->qualifier,
+		.value = net->value,
+		.timestamp = (uint64_t) net_cell_timestamp(net),
+		.type = RC_CELL_PUT
+	};
+}
+
 /* Returns true if the cell has an explicit timestamp older than `time`, so a version at `time` stays visible. */
 static inline bool
 net_has_older_explicit_time(const rc_net_cell *cell, int64_t time)

@@ -206,6 +206,12 @@ keep_newest_versions(rc_cell *cells, size_t n, size_t most, int64_t time_from, i
 	return kept;
 }
 
+static rc_cell
+cell_of_version(const rc_net_version *version, rc_bytes key, uint8_t type)
+{
+	return (rc_cell) {key, version->family, version->qualifier, version->value, (uint64_t) version->timestamp, type};
+}
+
 bool
 rc_netrow_apply_to_stored_versions(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 								   const rc_net_families *families, size_t most, int64_t time_from, int64_t time_to,
@@ -226,19 +232,14 @@ rc_netrow_apply_to_stored_versions(const rc_host *host, const rc_netrow *net, co
 		const rc_net_cell *cell = &net->cells[i];
 
 		if (cell->value.data != NULL && rc_netrow_has_family(families, cell->family))
-			cells[n++] = (rc_cell) {
-				shown->key, cell->family, cell->qualifier, cell->value, (uint64_t) net_cell_timestamp(cell), RC_CELL_PUT
-			};
+			cells[n++] = cell_as_readers_see_it(cell, shown->key);
 	}
 	for (size_t i = 0; i < net->nversions; i++)
 	{
 		const rc_net_version *version = &net->versions[i];
 
 		if (version->value.data != NULL && rc_netrow_has_family(families, version->family))
-			cells[n++] = (rc_cell) {
-				shown->key, version->family, version->qualifier, version->value,
-				(uint64_t) version->timestamp, RC_CELL_PUT
-			};
+			cells[n++] = cell_of_version(version, shown->key, RC_CELL_PUT);
 	}
 	if (n > 1)
 		qsort(cells, n, sizeof(rc_cell), compare_cells_in_hbase_order);
@@ -287,14 +288,6 @@ rc_net_versions_are_applied(const rc_netrow *net, const rc_row *stored)
 	return found == wanted;
 }
 
-static rc_cell
-cell_of_version(const rc_net_version *version, uint8_t type)
-{
-	return (rc_cell) {
-		rc_bytes_of(NULL, 0), version->family, version->qualifier, version->value, (uint64_t) version->timestamp, type
-	};
-}
-
 bool
 rc_net_add_version_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n)
 {
@@ -306,14 +299,14 @@ rc_net_add_version_mutations(const rc_host *host, const rc_netrow *net, rc_mutat
 		return false;
 	for (size_t i = 0; i < net->nversions; i++)
 		if (net->versions[i].value.data == NULL && !is_version_known_absent(&net->versions[i]))
-			markers[nmarkers++] = cell_of_version(&net->versions[i], RC_CELL_DELETE);
+			markers[nmarkers++] = cell_of_version(&net->versions[i], rc_bytes_of(NULL, 0), RC_CELL_DELETE);
 	if (nmarkers > 0)
 		mutations[(*n)++] = (rc_mutation) {RC_DELETE, markers, nmarkers, 0};
 	for (size_t i = 0; i < net->nversions; i++)
 	{
 		if (net->versions[i].value.data == NULL)
 			continue;
-		*puts = cell_of_version(&net->versions[i], RC_CELL_PUT);
+		*puts = cell_of_version(&net->versions[i], rc_bytes_of(NULL, 0), RC_CELL_PUT);
 		rc_net_add_put_mutation(puts++, net->versions[i].ttl, mutations, n);
 	}
 	return true;
