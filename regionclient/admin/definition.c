@@ -144,8 +144,7 @@ prepare_family(rc_admin *admin, rc_bytes table, rc_family_change change,
 	if (change == RC_FAMILY_ADD && old.len > 0)
 		return rc_error_set(err, RC_FAMILY_EXISTS, "the table has such a family");
 	if (change != RC_FAMILY_ADD && old.len == 0)
-		return rc_error_set(err, RC_FAMILY_MISSING, "Column family %.*s does not exist",
-							(int) family->name.len, (const char *) family->name.data);
+		return rc_error_set(err, RC_FAMILY_MISSING, "Column family %.*s does not exist", RC_TEXT(family->name));
 	if (change == RC_FAMILY_DROP && n == 1)
 		return rc_error_set(err, RC_NOT_POSSIBLE, "It is the only column family of the table.");
 	if (change == RC_FAMILY_DROP)

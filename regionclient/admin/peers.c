@@ -141,8 +141,7 @@ put_cluster_key_prefix(rc_buf *out, const char *quorum)
 static const char *
 format_peer_data_key_of_family(const rc_feed *feed, char *out)
 {
-	snprintf(out, PEER_DATA_BUFFER_SIZE, "%s %.*s", feed->table, (int) feed->family.len,
-			 (const char *) feed->family.data);
+	snprintf(out, PEER_DATA_BUFFER_SIZE, "%s %.*s", feed->table, RC_TEXT(feed->family));
 	return out;
 }
 

@@ -225,12 +225,6 @@ static const struct
 	{"OperationTimeoutExceededException", RC_SERVER_TIMEOUT},
 };
 
-static bool
-starts_with(rc_bytes text, const char *head)
-{
-	return text.len >= strlen(head) && memcmp(text.data, head, strlen(head)) == 0;
-}
-
 static rc_bytes
 simple_name(rc_bytes java_class)
 {
@@ -245,8 +239,8 @@ rc_status_from_java(rc_bytes java_class, rc_bytes message, bool do_not_retry)
 {
 	rc_bytes	name = simple_name(java_class);
 	/* Java's own classes may share a simple name with HBase's: java.nio.file.AccessDeniedException */
-	bool		foreign = starts_with(java_class, "java.") ||
-		starts_with(java_class, "javax.") || rc_bytes_contain(java_class, ".protobuf.");
+	bool		foreign = rc_bytes_start_with(java_class, rc_bytes_cstr("java.")) ||
+		rc_bytes_start_with(java_class, rc_bytes_cstr("javax.")) || rc_bytes_contain(java_class, ".protobuf.");
 
 	/* the write-ahead log rolls or its server is aborting: AbstractFSWAL */
 	if (rc_bytes_equal(java_class, rc_bytes_cstr("java.io.IOException")) &&
@@ -259,18 +253,19 @@ rc_status_from_java(rc_bytes java_class, rc_bytes message, bool do_not_retry)
 	if (rc_bytes_contain(message, "Rejecting large batch operation"))
 		return RC_REQUEST_TOO_LARGE;
 	/* HRegion.getRowLockInternal, of either class: nothing was done yet */
-	if (starts_with(message, "Timed out waiting for lock for row"))
+	if (rc_bytes_start_with(message, rc_bytes_cstr("Timed out waiting for lock for row")))
 		return RC_REGION_BUSY;
 	/* Phoenix's IndexRegionObserver fails so before it writes the row.  The index may be in transition, or just dropped. */
-	if (rc_bytes_contain(name, "IndexWriteFailureException") || starts_with(message, "At least one index write failed") ||
-		starts_with(message, "One of the previous concurrent mutations has not completed"))
+	if (rc_bytes_contain(name, "IndexWriteFailureException") ||
+		rc_bytes_start_with(message, rc_bytes_cstr("At least one index write failed")) ||
+		rc_bytes_start_with(message, rc_bytes_cstr("One of the previous concurrent mutations has not completed")))
 		return RC_REGION_BUSY;
 	if (rc_bytes_equal(name, rc_bytes_cstr("IndexBuildingFailureException")))
 		return RC_SERVER_FINAL;
 	/* ServerRpcConnection: the same class as for a table that may not be read */
 	if (rc_bytes_equal(name, rc_bytes_cstr("AccessDeniedException")) && !foreign)
 	{
-		if (starts_with(message, "Authentication is required"))
+		if (rc_bytes_start_with(message, rc_bytes_cstr("Authentication is required")))
 			return RC_KERBEROS_WANTED;
 		/* hadoop.proxyuser: of whom, and from where */
 		if (rc_bytes_contain(message, "is not allowed to impersonate") ||

@@ -314,8 +314,7 @@ not_open(const look *k, rc_meta_row *row, rc_error *err)
 		return found(k, rc_region_create(k->l->client, &row->region), err);
 	}
 	rc_error_set(&why, RC_NOT_SERVING, "region \"%.*s\" is not open (%.*s)",
-				 (int) row->region.name.len, (const char *) row->region.name.data,
-				 (int) row->state.len, (const char *) row->state.data);
+				 RC_TEXT(row->region.name), RC_TEXT(row->state));
 	return attempt_failed(k, &why, false, err);
 }
 
@@ -398,16 +397,14 @@ take_state(const look *k, rc_call *call, rc_error *err)
 
 	k->l->client->meta_has_states = true;
 	if (block.len == 0)
-		return rc_error_set(err, RC_TABLE_MISSING, "table \"%.*s\" does not exist",
-							(int) k->table.len, (const char *) k->table.data);
+		return rc_error_set(err, RC_TABLE_MISSING, "table \"%.*s\" does not exist", RC_TEXT(k->table));
 	if (!rc_cell_read(&block, &cell))
 		return rc_error_set(err, RC_PROTOCOL, "malformed cell block of hbase:meta");
 	if (!rc_meta_state_parse(cell.value, &state))
 		return rc_error_set(err, RC_BAD_REGION_INFO, "malformed table state in hbase:meta");
 	if (state == HTABLE__WIRE__TABLE_STATE__STATE__DISABLED ||
 		state == HTABLE__WIRE__TABLE_STATE__STATE__DISABLING)
-		return rc_error_set(err, RC_TABLE_DISABLED, "table \"%.*s\" is disabled",
-							(int) k->table.len, (const char *) k->table.data);
+		return rc_error_set(err, RC_TABLE_DISABLED, "table \"%.*s\" is disabled", RC_TEXT(k->table));
 	k->l->state_known = true;
 	k->l->check_state = false;
 	return go_to(k->l, RC_LOCATE_META);

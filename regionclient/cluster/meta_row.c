@@ -68,8 +68,7 @@ take_cell(const rc_cell *cell, rc_meta_row *row, rc_error *err)
 {
 	if (parse_meta_cell(cell, row))
 		return RC_OK;
-	return rc_error_set(err, RC_BAD_REGION_INFO, "malformed %.*s in hbase:meta",
-						(int) cell->qualifier.len, (const char *) cell->qualifier.data);
+	return rc_error_set(err, RC_BAD_REGION_INFO, "malformed %.*s in hbase:meta", RC_TEXT(cell->qualifier));
 }
 
 /* All cells are taken: is it a region of the table's, and the one that its name says? */

@@ -36,7 +36,6 @@ static bool
 unwrap(rc_bytes *znode, bool *empty)
 {
 	rc_reader	r;
-	rc_bytes	magic;
 
 	rc_reader_init(&r, *znode);
 	if (znode->len > 0 && znode->data[0] == ENVELOPE_MAGIC)
@@ -47,8 +46,7 @@ unwrap(rc_bytes *znode, bool *empty)
 	*empty = !r.failed && rc_reader_left(&r) == 0;
 	if (*empty)
 		return true;
-	magic = rc_reader_bytes(&r, 4);
-	if (r.failed || memcmp(magic.data, "PBUF", 4) != 0)
+	if (!rc_reader_skip_if_next(&r, "PBUF"))
 		return false;
 	*znode = rc_bytes_of(r.at, rc_reader_left(&r));
 	return true;

@@ -48,13 +48,11 @@ static bool
 grow(rc_inbox *inbox)
 {
 	rc_host    *host = &inbox->client->host;
-	size_t		cap = inbox->chunk.cap * 2;
+	size_t		cap = rc_min(inbox->chunk.cap * 2, inbox->frame_len);
 	uint8_t    *data;
 
 	if (inbox->frame_have < inbox->chunk.cap)
 		return true;
-	if (cap > inbox->frame_len)
-		cap = inbox->frame_len;
 	data = host->realloc(host->ctx, inbox->chunk.data, cap);
 	if (data == NULL)
 		return false;
@@ -70,8 +68,7 @@ rc_inbox_target(rc_inbox *inbox, uint8_t **to, size_t *room)
 		if (!grow(inbox))
 			return false;
 		*to = inbox->chunk.data + inbox->frame_have;
-		*room = inbox->chunk.cap < inbox->frame_len ? inbox->chunk.cap : inbox->frame_len;
-		*room -= inbox->frame_have;
+		*room = rc_min(inbox->chunk.cap, inbox->frame_len) - inbox->frame_have;
 		return true;
 	}
 	inbox->staged = staged_left(inbox);
@@ -116,12 +113,8 @@ begin_frame(rc_inbox *inbox, size_t *len)
 static void
 fill_frame(rc_inbox *inbox)
 {
-	size_t		n = staged_left(inbox);
+	size_t		n = rc_min(staged_left(inbox), rc_min(inbox->chunk.cap, inbox->frame_len) - inbox->frame_have);
 
-	if (n > inbox->frame_len - inbox->frame_have)
-		n = inbox->frame_len - inbox->frame_have;
-	if (n > inbox->chunk.cap - inbox->frame_have)
-		n = inbox->chunk.cap - inbox->frame_have;
 	if (n > 0)
 		memcpy(inbox->chunk.data + inbox->frame_have, inbox->staging + inbox->staging_at, n);
 	inbox->staging_at += n;

@@ -411,8 +411,7 @@ call_make(const rc_link *link, const rc_request *request)
 	call->kind = request->kind;
 	call->server = link->server->name;
 	call->region = rc_bytes_of(call + 1, request->region.len);
-	if (request->region.len > 0)
-		memcpy(call + 1, request->region.data, request->region.len);
+	rc_bytes_append((uint8_t *) (call + 1), request->region);
 	return call;
 }
 

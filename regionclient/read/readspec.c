@@ -57,9 +57,7 @@ take_copy(rc_readspec *spec, rc_bytes in, rc_bytes *out)
 
 	if (copy == NULL)
 		return false;
-	if (in.len > 0)
-		memcpy(copy, in.data, in.len);
-	*out = rc_bytes_of(copy, in.len);
+	*out = rc_bytes_place(&copy, in);
 	return true;
 }
 

@@ -139,9 +139,7 @@ put_key(uint8_t **keys, int salt, rc_bytes key)
 	uint8_t    *at = *keys;
 
 	at[0] = (uint8_t) salt;
-	if (key.len > 0)
-		memcpy(at + 1, key.data, key.len);
-	*keys += key.len + 1;
+	*keys = rc_bytes_append(at + 1, key);
 	return rc_bytes_of(at, key.len + 1);
 }
 
@@ -231,9 +229,7 @@ answer_size(const rc_salted *salted)
 	size_t		answers = (size_t) salted->spec->salt_buckets * (looks_ahead(salted) ? 2 : 1);
 	size_t		size = salted->spec->scan_window / answers;
 
-	if (size < LEAST_ANSWER)
-		size = LEAST_ANSWER;
-	return size < salted->spec->fetch_bytes ? size : salted->spec->fetch_bytes;
+	return rc_min(rc_max(size, LEAST_ANSWER), salted->spec->fetch_bytes);
 }
 
 /* Begins to read n ranges in all buckets; false: out of memory. */

@@ -45,12 +45,10 @@ parse_aggregate_value(rc_bytes part, rc_aggregate_kind kind, int64_t *value)
 
 	if (kind == RC_AGGREGATE_ROWS)
 	{
-		uint64_t	rows = 0;
-
-		for (size_t i = 0; i < part.len; i++)
-			rows = rows << 8 | part.data[i];
-		*value = (int64_t) rows;
-		return part.len == 8 && *value >= 0;
+		if (part.len != 8)
+			return false;
+		*value = (int64_t) rc_load_u64(part.data);
+		return *value >= 0;
 	}
 	if (!rc_field_find(part, LONG_MSG_VALUE_FIELD, RC_FIELD_VARINT, &f))
 		return false;

@@ -295,18 +295,12 @@ apply_load_report(const rc_backlog_watch *watch, watched_server *s, const load_r
 	s->last = *r;
 }
 
-static size_t
-count_servers(const rc_backlog_watch *watch)
-{
-	return watch->servers.len / sizeof(watched_server);
-}
-
 /* Finds or adds the report's server, and applies the report.  The order of servers is stable, so search from *hint. */
 static void
 update_server_from_report(rc_backlog_watch *watch, const load_report *r, size_t *hint)
 {
 	watched_server *servers = (watched_server *) watch->servers.data;
-	size_t		n = count_servers(watch);
+	size_t		n = RC_COUNT(watch->servers, watched_server);
 	watched_server new = {.last = *r,.is_listed = true,.heard_at = watch->now};
 
 	for (size_t i = 0; i < n; i++, (*hint)++)
@@ -334,7 +328,7 @@ drop_dead_servers(rc_backlog_watch *watch)
 	watched_server *servers = (watched_server *) watch->servers.data;
 	size_t		kept = 0;
 
-	for (size_t i = 0; i < count_servers(watch); i++)
+	for (size_t i = 0; i < RC_COUNT(watch->servers, watched_server); i++)
 	{
 		const watched_server *s = &servers[i];
 
@@ -365,7 +359,7 @@ rc_backlog_apply_cluster_status(rc_backlog_watch *watch, rc_bytes message, bool 
 		watch->dead_since = 0;
 	watch->now = now;
 	watch->failover = ASSUMED_LOAD_REPORT_DELAY_MS + (claims_in_procedure ? 0 : ASSUMED_WAL_TAKEOVER_DELAY_MS);
-	for (size_t i = 0; i < count_servers(watch); i++)
+	for (size_t i = 0; i < RC_COUNT(watch->servers, watched_server); i++)
 		((watched_server *) watch->servers.data)[i].is_listed = false;
 	rc_reader_init(&reader, status);
 	while (good && rc_field_next(&reader, &f))
@@ -438,7 +432,7 @@ rc_backlog_watch_result(const rc_backlog_watch *watch)
 {
 	rc_backlog	backlog = {.cause = RC_BACKLOG_NONE};
 
-	for (size_t i = 0; i < count_servers(watch); i++)
+	for (size_t i = 0; i < RC_COUNT(watch->servers, watched_server); i++)
 	{
 		const watched_server *s = (const watched_server *) watch->servers.data + i;
 

@@ -78,26 +78,15 @@ parse_int(rc_bytes text, int32_t *value)
 	return n <= INT32_MAX;
 }
 
-static bool
-is_word(rc_bytes text, const char *upper)
-{
-	if (text.len != strlen(upper))
-		return false;
-	for (size_t i = 0; i < text.len; i++)
-		if ((text.data[i] & ~0x20) != (uint8_t) upper[i])
-			return false;
-	return true;
-}
-
 /* KeepDeletedCells.getValue */
 static bool
 parse_keep_deleted(rc_bytes text, rc_keep_deleted *value)
 {
-	if (is_word(text, "FALSE"))
+	if (rc_bytes_is_any_case(text, "FALSE"))
 		*value = RC_KEEP_DELETED_FALSE;
-	else if (is_word(text, "TRUE"))
+	else if (rc_bytes_is_any_case(text, "TRUE"))
 		*value = RC_KEEP_DELETED_TRUE;
-	else if (is_word(text, "TTL"))
+	else if (rc_bytes_is_any_case(text, "TTL"))
 		*value = RC_KEEP_DELETED_TTL;
 	else
 		return false;
@@ -120,7 +109,7 @@ take_attribute(rc_family_desc *family, const rc_attribute *attribute)
 	if (rc_bytes_equal(name, rc_bytes_cstr("KEEP_DELETED_CELLS")))
 		return parse_keep_deleted(attribute->value, &family->keep_deleted);
 	if (rc_bytes_equal(name, rc_bytes_cstr("IS_MOB")))
-		family->is_mob = is_word(attribute->value, "TRUE");	/* Boolean.valueOf */
+		family->is_mob = rc_bytes_is_any_case(attribute->value, "TRUE");	/* Boolean.valueOf */
 	/* a number that is none of ours may mean any value */
 	if (rc_bytes_equal(name, rc_bytes_cstr("MOB_THRESHOLD")) &&
 		!parse_int(attribute->value, &family->mob_threshold))
@@ -282,8 +271,7 @@ rc_descriptor_schema(rc_bytes table, rc_bytes message, rc_bytes *schema, rc_erro
 	if (!only_message(message, schema, &tables))
 		return malformed(err);
 	if (tables == 0)
-		return rc_error_set(err, RC_TABLE_MISSING, "table \"%.*s\" does not exist",
-							(int) table.len, (const char *) table.data);
+		return rc_error_set(err, RC_TABLE_MISSING, "table \"%.*s\" does not exist", RC_TEXT(table));
 	return tables > 1 || !schema_is_of(*schema, table) ? malformed(err) : RC_OK;
 }
 
@@ -396,12 +384,10 @@ fill_names(rc_bytes message, rc_bytes *names, uint8_t *bytes)
 		names->data = bytes;
 		if (ns.len > 0)
 		{
-			memcpy(bytes, ns.data, ns.len);
-			bytes += ns.len;
+			bytes = rc_bytes_append(bytes, ns);
 			*bytes++ = ':';
 		}
-		memcpy(bytes, qualifier.data, qualifier.len);
-		bytes += qualifier.len;
+		bytes = rc_bytes_append(bytes, qualifier);
 		names->len = (size_t) (bytes - names->data);
 		names++;
 	}

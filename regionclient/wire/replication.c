@@ -199,10 +199,8 @@ collect_row_keys(const wal_entry *e, rc_changes *changes, rc_buf *keys, rc_buf *
 		last = cell.row;
 		if (changes->nkeys == 0)
 			*changes = e->header;
-		if (changes->sequence < e->header.sequence)
-			changes->sequence = e->header.sequence;
-		if (changes->written > e->header.written)
-			changes->written = e->header.written;
+		changes->sequence = rc_max(changes->sequence, e->header.sequence);
+		changes->written = rc_min(changes->written, e->header.written);
 		rc_buf_put_delimited(keys, cell.row);
 		if (++changes->nkeys == RC_CHANGES_MAX_ROWS || keys->len >= RC_CHANGES_MAX_BYTES)
 			flush_collected_row_keys(out, changes, keys);

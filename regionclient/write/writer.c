@@ -228,8 +228,7 @@ pack(rc_writer *writer, const rc_action *action, const action_sizes *sizes)
 	new->amounts = carve(&at, sizes->nresults * RC_AMOUNT);
 	new->cells = rc_bytes_of(carve(&at, sizes->cells), sizes->cells);
 	rc_action_write_cells(action, (uint8_t *) new->cells.data);
-	if (writer->scratch.len > 0)
-		memcpy(at, writer->scratch.data, writer->scratch.len);
+	rc_bytes_append(at, rc_buf_bytes(&writer->scratch));
 	new->mutations = rc_bytes_of(carve(&at, sizes->mutations), sizes->mutations);
 	new->condition = rc_bytes_of(carve(&at, sizes->condition), sizes->condition);
 	RC_ASSERT(at + (action->nmutations == 0 ? action->row.len : 0) == (uint8_t *) new + sizes->total);
@@ -537,12 +536,10 @@ set_config(rc_writer *writer, const rc_writer_config *config)
 	*c = *config;
 	if (c->batch_bytes == 0)
 		c->batch_bytes = BATCH_BYTES;
-	if (c->batch_bytes > RC_MAX_REQUEST / 2)
-		c->batch_bytes = RC_MAX_REQUEST / 2;
+	c->batch_bytes = rc_min(c->batch_bytes, RC_MAX_REQUEST / 2);
 	if (c->batch_actions == 0)
 		c->batch_actions = BATCH_ACTIONS;
-	if (c->batch_actions > MOST_ACTIONS)
-		c->batch_actions = MOST_ACTIONS;
+	c->batch_actions = rc_min(c->batch_actions, MOST_ACTIONS);
 	if (c->in_flight <= 0)
 		c->in_flight = IN_FLIGHT;
 	if (c->window_bytes == 0)
@@ -550,8 +547,7 @@ set_config(rc_writer *writer, const rc_writer_config *config)
 	if (c->max_cell_size == 0)
 		c->max_cell_size = MAX_CELL_SIZE;
 	/* lengths of cells are Java ints */
-	if (c->max_cell_size > RC_MAX_REQUEST / 2)
-		c->max_cell_size = RC_MAX_REQUEST / 2;
+	c->max_cell_size = rc_min(c->max_cell_size, RC_MAX_REQUEST / 2);
 }
 
 rc_status
