@@ -14,7 +14,6 @@
 #include "multiget.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "budget.h"
 #include "regionclient/wire/cells.h"
