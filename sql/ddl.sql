@@ -131,6 +131,7 @@ SELECT outcome(format('SELECT htable_create_table(%L, %L, %L, %L)', 'ddl_hbase',
   ('regress_ddl_c', '{"cf": {"BLOCKSIZE": "1GB"}}', '{}'),
   ('regress_ddl_c', '{"cf": {"IN_MEMORY": "maybe"}}', '{}'),
   ('regress_ddl_c', '{"cf": {"CONFIGURATION": 1}}', '{}'),
+  ('regress_ddl_c', '{"cf": {"CONFIGURATION": {"a": 1, "b": 2}, "configuration": {"c": 3}}}', '{}'),
   ('regress_ddl_c', '"cf"', '{a,a}'),
   ('regress_ddl_c', '"cf"', '{a,""}'),
   ('regress_ddl_c', '"cf"', '{a,NULL}')) AS v (name, families, splits);

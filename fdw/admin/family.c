@@ -215,6 +215,8 @@ read_settings(JsonbValue *object, rc_family_spec *family)
 
 	if (object->type != jbvBinary)
 		refuse_value(SETTINGS, "a JSON object");
+	if (family->nsettings > 0)
+		refuse_value(SETTINGS, "given only once");
 	settings = members(object->val.binary.data, SETTINGS);
 	family->settings = settings;
 	iterator = JsonbIteratorInit(object->val.binary.data);
