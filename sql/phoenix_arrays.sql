@@ -58,6 +58,7 @@ CREATE FOREIGN TABLE single (
 ) SERVER hb_phoenix_arrays OPTIONS (table_name 'regress_phoenix_single', encoding 'phoenix', row_marker '0:\x00\x00\x00\x00');
 SELECT * FROM single WHERE k < 'x' ORDER BY k;
 SELECT outcome('SELECT w FROM single WHERE k = ''x1''');
+SELECT bad, left(reason, 5) AS state FROM htable_check_table('single', NULL) WHERE column_name = 'w';
 SELECT k FROM single WHERE k < 'x' AND w = 2 AND v IS NULL;
 EXPLAIN (VERBOSE, COSTS OFF) SELECT x FROM single WHERE w = 2 AND v IS NULL AND x IS NOT NULL;
 ALTER FOREIGN TABLE single OPTIONS (SET table_name 'regress_phoenix_single_dml');

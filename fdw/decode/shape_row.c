@@ -43,6 +43,14 @@ htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell)
 	return -1;
 }
 
+static void
+count_bad_value(HtableDecoder *decoder, const HtableColumn *column, const HtableBadValue *bad)
+{
+	decoder->bad_values++;
+	if (decoder->note_bad != NULL)
+		decoder->note_bad(decoder->note_arg, column, bad);
+}
+
 /* A value that does not decode is NULL in this column. */
 static pg_noinline bool
 decode_or_null(HtableDecoder *decoder, HtableColumn *column, rc_bytes value, Datum *datum)
@@ -51,9 +59,7 @@ decode_or_null(HtableDecoder *decoder, HtableColumn *column, rc_bytes value, Dat
 
 	if (column->codec->decode(column->codec, (const char *) value.data, value.len, datum, &bad))
 		return true;
-	decoder->bad_values++;
-	if (decoder->note_bad != NULL)
-		decoder->note_bad(decoder->note_arg, column, &bad);
+	count_bad_value(decoder, column, &bad);
 	return false;
 }
 
@@ -69,14 +75,13 @@ take_element(HtableDecoder *decoder, const HtableColumn *column, rc_bytes *value
 		decoder->opened = NULL;
 		if (!rc_phoenix_row_open(&decoder->open_cell, *value))
 		{
-			if (column->on_bad == HTABLE_ON_BAD_NULL)
-			{
-				decoder->bad_values++;
-				return false;
-			}
-			htable_bad_value(NULL, ERRCODE_INVALID_BINARY_REPRESENTATION,
+			HtableBadValue bad;
+
+			htable_bad_value(column->on_bad == HTABLE_ON_BAD_NULL ? &bad : NULL, ERRCODE_INVALID_BINARY_REPRESENTATION,
 							 "the cell does not have Phoenix's format for several columns: \"%s\"",
 							 htable_show_bytes((const char *) value->data, value->len));
+			count_bad_value(decoder, column, &bad);
+			return false;
 		}
 		decoder->opened = value->data;
 	}
