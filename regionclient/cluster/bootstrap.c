@@ -133,6 +133,9 @@ ask_server(rc_bootstrap *bootstrap, rc_error *err)
 		request.kind = RC_WAIT_BOOTSTRAP;
 		request.priority = RC_PRIORITY_SYSTEM;
 		status = rc_link_send(link, &request, expires, &bootstrap->calls[i], err);
+		/* A connection that has failed at once takes no further calls. */
+		if (status == RC_OK && bootstrap->calls[i]->done && bootstrap->calls[i]->status != RC_OK)
+			break;
 	}
 	return status;
 }

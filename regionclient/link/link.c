@@ -433,6 +433,7 @@ rc_link_send(rc_link *link, rc_request *request, int64_t expires,
 	rc_call    *new = call_make(link, request);
 	rc_status	status;
 
+	RC_ASSERT(link->state != LINK_DEAD);
 	*call = NULL;
 	if (new == NULL)
 		return rc_no_memory(err);

@@ -213,6 +213,30 @@ masters(void)
 	fake_stop(&server);
 }
 
+static bool
+refuse_descriptor(void *ctx, bool can_wait)
+{
+	(void) ctx;
+	(void) can_wait;
+	return false;
+}
+
+static void
+immediate_failure(void)
+{
+	rc_read		read = check_read(&all, 1);
+	rc_client  *client;
+	check		c;
+
+	begin("127.0.0.1:%d");
+	client = check_open(&server);
+	client->host.fd_acquire = refuse_descriptor;
+	check_scan(&c, client, &read, 0, -1);
+	ok(c.status == RC_NO_DESCRIPTORS && c.client_stats.rpcs == 1, "a failed connection gets no further calls");
+	rc_client_close(client);
+	fake_stop(&server);
+}
+
 static void
 settings(void)
 {
@@ -237,6 +261,7 @@ main(void)
 	not_found();
 	no_help();
 	masters();
+	immediate_failure();
 	settings();
 	return tap_done();
 }
