@@ -222,7 +222,7 @@ htable_drop_index_table_if_unused(Oid relid, Oid userid, const HtableIndexDefini
 {
 	MemoryContext caller = switch_to_transaction();
 	HtableIndexTable *table = palloc_object(HtableIndexTable);
-	const char *indexed = (const char *) htable_mapping_name(htable_table_options(relid)->table_name).data;
+	const char *indexed = htable_hbase_table_of(relid);
 
 	*table = (HtableIndexTable) {
 		GetForeignServerIdByRelId(relid), userid, indexed, htable_index_table_name(indexed, definition), relid

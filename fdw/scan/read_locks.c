@@ -43,7 +43,7 @@ htable_read_locks_take(const EState *estate)
 
 		if (entry->rtekind == RTE_RELATION && entry->rellockmode == AccessShareLock &&
 			htable_has_relation(entry->relid) && htable_table_options(entry->relid)->can->has_servers)
-			names = lappend(names, pstrdup(htable_table_options(entry->relid)->table_name));
+			names = lappend(names, htable_hbase_table_of(entry->relid));
 	}
 	htable_table_lock_for_reads(names);
 	foreach(lc, outermost != NULL ? names : NIL)

@@ -41,6 +41,12 @@ htable_mapping_table_name(const char *given)
 	return (const char *) htable_mapping_name(htable_option_table_name(given)).data;
 }
 
+char *
+htable_hbase_table_of(Oid relid)
+{
+	return (char *) htable_mapping_name(htable_table_options(relid)->table_name).data;
+}
+
 /* Splits "family:qualifier" at its first colon; only the qualifier may hold escapes. */
 static void
 split_cell(const char *cell, rc_bytes *family, rc_bytes *qualifier)

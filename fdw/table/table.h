@@ -155,6 +155,9 @@ extern const struct HtableTableSize *htable_mapping_histogram(HtableMapping *map
 															  struct HtableTableSize *(*read) (HtableMapping *mapping,
 																							   MemoryContext context));
 
+/* Returns the palloc'd name of the foreign table's HBase table in UTF-8, without reading its columns. */
+extern char *htable_hbase_table_of(Oid relid);
+
 /* Returns a palloc'd copy of the foreign table's HBase table name if its declaration is cached; otherwise NULL. */
 extern char *htable_mapping_cached_table(Oid relid);
 

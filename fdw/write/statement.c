@@ -83,7 +83,7 @@ table_of(const RangeTblEntry *rte)
 		return NULL;
 	name = htable_mapping_cached_table(rte->relid);
 	if (name == NULL && htable_has_relation(rte->relid))
-		name = (char *) htable_table_options(rte->relid)->table_name;
+		name = htable_hbase_table_of(rte->relid);
 	return name != NULL ? makeString(name) : NULL;
 }
 
