@@ -53,7 +53,7 @@ typedef enum rc_bulk_state
 /* The files for one region, at most one for each family, which are loaded together. */
 typedef struct rc_bulk_region_files
 {
-	rc_bytes	first_row;
+	rc_bytes	first_row;		/* Must be the first field, by which callers sort. */
 	rc_bytes	last_row;
 	const rc_bulk_file *files;
 	size_t		nfiles;
