@@ -7,7 +7,6 @@
  */
 #include "redo.h"
 
-#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
@@ -18,6 +17,7 @@
 #include "catalog/pg_user_mapping.h"
 #include "commands/dbcommands.h"
 #include "commands/extension.h"
+#include "commands/user.h"
 #include "lib/ilist.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -33,8 +33,9 @@ typedef struct StrandedEntry
 
 static dlist_head stranded_entries = DLIST_STATIC_INIT(stranded_entries);
 
-/* The statement is DROP USER MAPPING, so a lock on its server is from an earlier one, such as RENAME. */
+/* Describe the running utility statement, if it is DROP USER MAPPING or DROP OWNED. */
 static bool drops_only_user_mapping = false;
+static List *roles_of_drop_owned = NIL;
 
 static void
 strand_entry(int64 id)
@@ -73,13 +74,16 @@ is_being_dropped(Oid class, Oid object)
 	return compat_lock_is_held(&tag, AccessExclusiveLock);
 }
 
-/* ALTER SERVER ... RENAME takes the same lock as DROP, so the lock of an altered server proves nothing. */
+/* If the running statement cannot drop the server, a lock on that is from an earlier one, such as RENAME. */
 static bool
-was_altered_in_transaction(Oid server)
+statement_may_drop_server(const ForeignServer *server)
 {
-	HeapTuple	row = SearchSysCacheCopy1(FOREIGNSERVEROID, ObjectIdGetDatum(server));
+	List	   *owners = roleSpecsToIds(roles_of_drop_owned);
 
-	return row != NULL && TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data));
+	if (owners == NIL)
+		return !drops_only_user_mapping;
+	return list_member_oid(owners, server->owner) ||
+		list_member_oid(owners, GetForeignDataWrapper(server->fdwid)->owner);
 }
 
 static bool
@@ -142,9 +146,6 @@ send_before_drop(Oid database, Oid server, bool strands)
 		error = htable_attempt(await_whole_entry, &id, true);
 		if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 			ReThrowError(error);
-		/* If the server is dropped after all, the call for the server raises the error. */
-		if (!strands && was_altered_in_transaction(server))
-			continue;
 		if (error != NULL && (drops_all || needs_server(id, server)))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_IN_USE),
@@ -175,11 +176,11 @@ htable_redo_before_drop(Oid class, Oid object)
 		send_before_drop(MyDatabaseId, InvalidOid, true);
 	else if (class == ForeignServerRelationId)
 		send_before_drop(MyDatabaseId, object, true);
-	else if (class == UserMappingRelationId && !drops_only_user_mapping)
+	else if (class == UserMappingRelationId)
 	{
 		Oid			server = GetSysCacheOid1(USERMAPPINGOID, Anum_pg_user_mapping_umserver, ObjectIdGetDatum(object));
 
-		if (is_being_dropped(ForeignServerRelationId, server))
+		if (is_being_dropped(ForeignServerRelationId, server) && statement_may_drop_server(GetForeignServer(server)))
 			send_before_drop(MyDatabaseId, server, false);
 	}
 	else if (class == RelationRelationId)
@@ -204,10 +205,22 @@ send_before_drop_database(const char *name)
 				 errdetail("If it has any, HBase will not get their rows.")));
 }
 
+static void
+forget_roles_of_drop_owned(void *unused)
+{
+	roles_of_drop_owned = NIL;
+}
+
 void
 htable_redo_before_utility(const Node *stmt)
 {
 	drops_only_user_mapping = IsA(stmt, DropUserMappingStmt);
+	roles_of_drop_owned = NIL;
+	if (IsA(stmt, DropOwnedStmt))
+	{
+		htable_at_reset(CurrentMemoryContext, forget_roles_of_drop_owned, NULL);
+		roles_of_drop_owned = copyObject(((const DropOwnedStmt *) stmt)->roles);
+	}
 	if (IsA(stmt, DropdbStmt))
 		send_before_drop_database(((const DropdbStmt *) stmt)->dbname);
 }

@@ -33,7 +33,8 @@ for my $drop ('SERVER hbase CASCADE', 'EXTENSION htable_fdw CASCADE', 'SCHEMA pu
 		'a RENAME of the server is not taken for its DROP');
 	is(state_of($db, 'BEGIN; ALTER SERVER hbase RENAME TO renamed; CREATE ROLE leaver;'
 		. ' CREATE USER MAPPING FOR leaver SERVER renamed; DROP OWNED BY leaver'), '', '... nor by DROP OWNED');
-	is(state_of($db, 'DROP SERVER renamed CASCADE'), '55006', '... and a DROP after the RENAME is still refused');
+	like(messages_of($db, 'ALTER SERVER renamed OWNER TO leaver; DROP OWNED BY leaver CASCADE') . $db->state,
+		qr/out of range.*55006$/s, "... which is refused with HBase's reason if the role owns the server");
 	$db->do('ROLLBACK');
 	is(state_of($db, 'DROP SERVER unused CASCADE'), '', 'a DROP that strands nothing succeeds');
 	$db = $pg->db if $drop =~ /DATABASE/;
