@@ -161,6 +161,7 @@ typedef struct rc_read
 	size_t		fetch_bytes;	/* target size of a response, if below the client's setting; 0: that setting */
 	int			scan_concurrency;
 	bool		whole;			/* all rows will be consumed, so do not start with small batches */
+	bool		may_stop_early; /* for rc_probes: any row may be the last one consumed, so do not read ahead */
 
 	/*
 	 * When regions are on many servers, responses are made smaller so that more fit into scan_window.  If not 0,
@@ -320,10 +321,7 @@ extern rc_status rc_aggregate_open(rc_client *client, const rc_read *read, rc_ag
 extern rc_status rc_aggregate_run(rc_aggregate *aggregate, rc_error *err);
 extern void rc_aggregate_get_stats(const rc_aggregate *aggregate, rc_scanner_stats *stats);
 
-/*
- * Frees the aggregate without waiting. `cancelled` drops connections with a call in flight, as in rc_scanner_close.
- * NULL is allowed.
- */
+/* Frees the aggregate and abandons its calls.  `cancelled` also stops a lookup in the registry.  NULL is allowed. */
 extern void rc_aggregate_close(rc_aggregate *aggregate, bool cancelled);
 
 /*

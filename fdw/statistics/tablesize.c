@@ -86,6 +86,7 @@ init_read(const Asking *asking, rc_read *read)
 	read->time_to = PG_INT64_MAX;
 	read->max_versions = mapping->max_versions;
 	read->raw = read->references = true;
+	read->may_stop_early = true;
 	read->cache_blocks = mapping->options->cache_blocks;
 	read->ranges = asking->ranges;
 	read->nranges = asking->nranges;

@@ -85,6 +85,7 @@ rc_probes_open(rc_client *client, const rc_read *read, int in_flight, rc_probes 
 	}
 	new->client = client;
 	rc_budget_fit(&new->spec, read);
+	new->spec.one_by_one |= read->may_stop_early;
 	new->room = in_flight < 1 ? 1 : in_flight > MAX_IN_FLIGHT ? MAX_IN_FLIGHT : in_flight;
 	/* the metrics would double the size of such responses */
 	new->spec.omits_metrics = read->charge == NULL && read->limit > 0 && read->limit <= MAX_ROWS_WITHOUT_METRICS;

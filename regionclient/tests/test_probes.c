@@ -120,6 +120,34 @@ at_a_time(void)
 	end();
 }
 
+/* Returns the number of RPCs after which the first row of a range with many responses is returned. */
+static uint64_t
+rpcs_for_first_row(bool may_stop_early)
+{
+	rc_read		read = check_read(ranges, 1);
+	rc_probes  *probes;
+	const rc_row *row;
+	size_t		range;
+
+	begin(1);
+	server.max_rows = 2;
+	read.limit = 10;
+	read.may_stop_early = may_stop_early;
+	stats.rpcs = 0;
+	if (rc_probes_open(client, &read, 1, &probes, &err) == RC_OK && rc_probes_next(probes, &range, &row, &err) == RC_OK)
+		rc_probes_get_stats(probes, &stats);
+	rc_probes_close(probes, false);
+	end();
+	return stats.rpcs;
+}
+
+static void
+reads_ahead_only_if_useful(void)
+{
+	ok(rpcs_for_first_row(true) == 1, "a read that may stop early requests no response before it is needed");
+	ok(rpcs_for_first_row(false) > 1, "any other requests the next response in advance");
+}
+
 static int	failures;
 
 static bool
@@ -165,6 +193,7 @@ main(int argc, char **argv)
 	golden_init(argc, argv);
 	in_order();
 	at_a_time();
+	reads_ahead_only_if_useful();
 	failing();
 	return tap_done();
 }

@@ -89,6 +89,11 @@ $db->do($_) for qq{CREATE FOREIGN TABLE other (k text OPTIONS (column ':key') CO
 	q{INSERT INTO other SELECT i, 1, 9, 0, i, repeat('x', 50000), 'o',
 		CASE WHEN i % 2 = 0 THEN '{"mx": "keep"}'::jsonb END
 		FROM generate_series(10, 19) AS i}, 'ANALYZE other', 'CREATE UNIQUE INDEX ON other (u)';
+# The estimate measures two rows, which take two responses of two values each, and then counts all ten.
+$db->disconnect;
+$db = $t->connect;
+$db->do(q{SET htable_fdw.enable_shared_cache = off; SELECT n FROM through WHERE k = ''});
+cmp_ok(received('EXPLAIN TABLE other'), '<', 15 * VALUE_BYTES, 'a size estimate requests no rows in advance');
 for my $sql (q{DELETE FROM other WHERE k >= '18' AND n = 1}, q{UPDATE other SET n = n + 1 WHERE k < '13'},
 	q{UPDATE other SET u = u + 10 WHERE k = '10'}, q{UPDATE other SET c = c + 1 WHERE k IN ('10', '11')},
 	q{INSERT INTO other (k, body, u) VALUES ('30', '', 11) ON CONFLICT (u) DO UPDATE SET n = other.n + 1})
