@@ -203,6 +203,24 @@ on_executor_end(QueryDesc *queryDesc)
 /* ---- utility statements ---- */
 
 static void
+run_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtilityContext context,
+			ParamListInfo params, QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
+{
+	const Node *outer = htable_redo_running_utility;
+
+	htable_redo_running_utility = plan->utilityStmt;
+	PG_TRY();
+	{
+		next.utility(plan, sql, read_only_tree, context, params, environment, dest, completion);
+	}
+	PG_FINALLY();
+	{
+		htable_redo_running_utility = outer;
+	}
+	PG_END_TRY();
+}
+
+static void
 on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtilityContext context, ParamListInfo params,
 		   QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
 {
@@ -210,14 +228,15 @@ on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtili
 	bool		sets_schema = IsA(plan->utilityStmt, AlterObjectSchemaStmt);
 
 	htable_budget_begin_statement(plan, sql);
-	htable_redo_before_utility(plan->utilityStmt);
+	if (IsA(plan->utilityStmt, DropdbStmt))
+		htable_redo_before_drop_database(((const DropdbStmt *) plan->utilityStmt)->dbname);
 	if (command != NULL)
 	{
 		plan = copyObject(plan);
 		plan->utilityStmt = htable_index_command_begin(command);
 	}
 	if (plan->utilityStmt != NULL)
-		next.utility(plan, sql, read_only_tree, context, params, environment, dest, completion);
+		run_utility(plan, sql, read_only_tree, context, params, environment, dest, completion);
 	if (command != NULL)
 		htable_index_command_end(command, sql);
 	if (sets_schema)

@@ -354,7 +354,10 @@ htable_redo_database_lock(Oid database)
 
 /* These send the entries that a DROP would strand, or raise 55006. */
 extern void htable_redo_before_drop(Oid class, Oid object);
-extern void htable_redo_before_utility(const Node *stmt);
+extern void htable_redo_before_drop_database(const char *name);
+
+/* The innermost utility statement that is running, or NULL.  It is NULL, too, if that has loaded the library. */
+extern const Node *htable_redo_running_utility;
 
 /* Frees the slots of the inherited entries that this transaction's DROPs strand.  It is called before the commit. */
 extern void htable_redo_free_stranded_slots(void);

@@ -7,6 +7,7 @@
  */
 #include "redo.h"
 
+#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
@@ -33,9 +34,7 @@ typedef struct StrandedEntry
 
 static dlist_head stranded_entries = DLIST_STATIC_INIT(stranded_entries);
 
-/* Describe the running utility statement, if it is DROP USER MAPPING or DROP OWNED. */
-static bool drops_only_user_mapping = false;
-static List *roles_of_drop_owned = NIL;
+const Node *htable_redo_running_utility = NULL;
 
 static void
 strand_entry(int64 id)
@@ -74,14 +73,26 @@ is_being_dropped(Oid class, Oid object)
 	return compat_lock_is_held(&tag, AccessExclusiveLock);
 }
 
-/* If the running statement cannot drop the server, a lock on that is from an earlier one, such as RENAME. */
+static bool
+was_altered_in_transaction(Oid server)
+{
+	HeapTuple	row = SearchSysCacheCopy1(FOREIGNSERVEROID, ObjectIdGetDatum(server));
+
+	return TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data));
+}
+
+/* ALTER SERVER ... RENAME takes the same lock as DROP.  So for an altered server, the running statement decides. */
 static bool
 statement_may_drop_server(const ForeignServer *server)
 {
-	List	   *owners = roleSpecsToIds(roles_of_drop_owned);
+	const Node *stmt = htable_redo_running_utility;
+	List	   *owners;
 
-	if (owners == NIL)
-		return !drops_only_user_mapping;
+	if (stmt == NULL || !was_altered_in_transaction(server->serverid))
+		return true;
+	if (!IsA(stmt, DropOwnedStmt))
+		return !IsA(stmt, DropUserMappingStmt);
+	owners = roleSpecsToIds(((const DropOwnedStmt *) stmt)->roles);
 	return list_member_oid(owners, server->owner) ||
 		list_member_oid(owners, GetForeignDataWrapper(server->fdwid)->owner);
 }
@@ -188,8 +199,8 @@ htable_redo_before_drop(Oid class, Oid object)
 }
 
 /* This precedes the command's lock on the database, which would keep a worker from connecting. */
-static void
-send_before_drop_database(const char *name)
+void
+htable_redo_before_drop_database(const char *name)
 {
 	Oid			database = get_database_oid(name, true);
 	LOCKTAG		commits = htable_redo_database_lock(database);
@@ -203,24 +214,4 @@ send_before_drop_database(const char *name)
 		ereport(WARNING,
 				(errmsg("could not search database \"%s\" for incomplete commits", name),
 				 errdetail("If it has any, HBase will not get their rows.")));
-}
-
-static void
-forget_roles_of_drop_owned(void *unused)
-{
-	roles_of_drop_owned = NIL;
-}
-
-void
-htable_redo_before_utility(const Node *stmt)
-{
-	drops_only_user_mapping = IsA(stmt, DropUserMappingStmt);
-	roles_of_drop_owned = NIL;
-	if (IsA(stmt, DropOwnedStmt))
-	{
-		htable_at_reset(CurrentMemoryContext, forget_roles_of_drop_owned, NULL);
-		roles_of_drop_owned = copyObject(((const DropOwnedStmt *) stmt)->roles);
-	}
-	if (IsA(stmt, DropdbStmt))
-		send_before_drop_database(((const DropdbStmt *) stmt)->dbname);
 }

@@ -44,6 +44,27 @@ for my $drop ('SERVER hbase CASCADE', 'EXTENSION htable_fdw CASCADE', 'SCHEMA pu
 	is(state_of($db, "DROP $drop") . $u->stored, 'debit credit', '... or first sends the rows');
 }
 
+$pg->run('CREATE DATABASE doomed', 'CREATE ROLE leaver SUPERUSER');
+my $admin = $u->declare($pg->session('doomed'));
+$admin->do($_) for 'CREATE USER MAPPING FOR leaver SERVER hbase',
+	q{CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN SET LOCAL jit = off; END'},
+	'CREATE EVENT TRIGGER audit ON ddl_command_start EXECUTE FUNCTION audit()';
+$u->refuse(1);
+$u->transfer($admin);
+for my $drop ('OWNED BY leaver', 'USER MAPPING FOR leaver SERVER renamed')
+{
+	is(state_of($admin, "BEGIN; ALTER SERVER hbase RENAME TO renamed; DROP $drop"), '',
+		"an event trigger does not make DROP $drop a DROP of the server");
+	like(messages_of($admin, 'DROP SERVER renamed CASCADE'), qr/out of range/, '... which is still refused');
+	$admin->do('ROLLBACK');
+}
+$admin->do('DROP EXTENSION plpgsql CASCADE; SET ROLE leaver; CREATE EXTENSION plpgsql; RESET ROLE;'
+	. ' ALTER EXTENSION plpgsql ADD SERVER hbase');
+like(messages_of($admin, 'DROP OWNED BY leaver CASCADE'), qr/out of range/,
+	"DROP OWNED tries to send the rows if the server is a member of the role's extension");
+$u->refuse(0);
+$pg->run('DROP DATABASE doomed WITH (FORCE)', 'DROP ROLE leaver');
+
 # The reader has its turn first, and its worker needs the table htable_redo, which the DROP has locked.
 $pg->run('CREATE DATABASE doomed');
 my ($dropper, $open, $reader) = ($u->declare($pg->session('doomed')), $pg->session('doomed'), $pg->session);
