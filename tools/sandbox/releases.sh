@@ -11,7 +11,8 @@ RELEASES='1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
     1.3:06ada1ce3f191200695c2236f123d3946cf58398
     1.4:8431b67f0cf8ccc7f4a2edd2f8348e68cc9f7452
     1.5:1545132dca22fce0eb3242bb93f39de7d7bcd86f
-    1.6:34d62b8edfb46f42e43ea158c34149f6c3b2390e'
+    1.6:34d62b8edfb46f42e43ea158c34149f6c3b2390e
+    1.7:076a06bcc09f03318d82dba47f3801bef8164290'
 
 release_last() {
     local last=${RELEASES##*[[:space:]]}
