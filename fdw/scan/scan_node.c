@@ -62,6 +62,32 @@ with_pushed_columns(const ForeignScan *plan, int natts, List *attnos)
 	return attnos;
 }
 
+/* Returns htable_fdw.as_of as it was when the scan began, also for EvalPlanQual's copy, which begins later. */
+static int64
+as_of_setting_of_scan(ForeignScanState *node, const HtableMapping *mapping)
+{
+	static dlist_head queries = DLIST_STATIC_INIT(queries);
+	EState	   *top = node->ss.ps.state;
+	Index		rti = ((Scan *) node->ss.ps.plan)->scanrelid;
+	struct
+	{
+		bool		is_known;
+		int64		ms;
+	}		   *by_rti;
+
+	while (top->es_epq_active != NULL)
+		top = top->es_epq_active->parentestate;
+	if ((by_rti = htable_registry_find(&queries, top)) == NULL)
+	{
+		by_rti = MemoryContextAllocZero(top->es_query_cxt, sizeof(*by_rti) * (top->es_range_table_size + 1));
+		htable_registry_add(top->es_query_cxt, &queries, top, by_rti);
+	}
+	if (!by_rti[rti].is_known)
+		by_rti[rti].ms = htable_asof_setting(node, mapping);
+	by_rti[rti].is_known = true;
+	return by_rti[rti].ms;
+}
+
 static void
 describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 {
@@ -76,7 +102,7 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 	desc->mapping = mapping;
 	desc->private = plan->fdw_private;
 	if (htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS) == NULL)
-		desc->as_of_setting = htable_asof_setting(node, mapping);
+		desc->as_of_setting = as_of_setting_of_scan(node, mapping);
 	/* A function that computes a key part may be parallel unsafe, and needs a subtransaction.  Gather then runs its plan itself. */
 	foreach(lc, htable_request_computed(desc))
 	{
