@@ -38,6 +38,8 @@ extern HtableTargetRel *htable_target_make(const HtableMapping *mapping, List *p
 
 /* ---- target_feed.c: saves the rows of a scan in the row store ---- */
 
+extern bool htable_target_writes_all_cells(const HtableTargetRel *target, const rc_row *row);
+
 /* Saves the decoder's current row in the row store, for a table with one SQL row per HBase row. */
 extern void htable_feed_row(const HtableDecoder *decoder, TupleTableSlot *slot);
 /*

@@ -50,6 +50,18 @@ find_uses(const HtableTargetRel *target, const rc_cell *cell, int *guess, bool *
 	}
 }
 
+bool
+htable_target_writes_all_cells(const HtableTargetRel *target, const rc_row *row)
+{
+	bool		with_value;
+	bool		written = true;
+	int			guess = 0;
+
+	for (size_t i = 0; i < row->ncells && written; i++)
+		find_uses(target, &row->cells[i], &guess, &with_value, &written);
+	return written;
+}
+
 /* Values of no bytes are values, too. */
 static rc_bytes
 value_of(const rc_cell *cell)

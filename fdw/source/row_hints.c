@@ -7,9 +7,16 @@
 #include "source.h"
 
 #include "miscadmin.h"
+#include "optimizer/plancat.h"
 
 /* A row with this many cells more than its table has columns takes longer to walk than to seek in. */
 #define MIN_UNDECLARED_CELLS_OF_WIDE_ROW	500
+
+/* Average size of values below which a region server takes longer to strip them by a filter than to send them. */
+#define MIN_BYTES_OF_STRIPPED_VALUE	100
+
+/* Rows with fewer cells pass that filter quickly. */
+#define MIN_CELLS_OF_SLOW_FILTER	16
 
 /* Slots of each hint.  It is prime, since the OIDs of tables are often equally spaced. */
 #define NUM_SLOTS	509
@@ -21,14 +28,17 @@ init_slots(void *slots)
 		pg_atomic_init_u64((pg_atomic_uint64 *) slots + i, 0);
 }
 
-/* Only wide rows are a fact about the table, and thus shared.  The other hints concern the session's statements. */
+/* Only the facts about a table are shared.  The other hints concern the session's statements. */
 static pg_atomic_uint64 *
 slot_of_table(Oid relid, HtableRowHint hint)
 {
+	static const char *const segments[HTABLE_NUM_ROW_HINTS] = {
+		[HTABLE_HINT_WIDE_ROWS] = "htable_fdw_wide_rows",[HTABLE_HINT_SMALL_CELLS] = "htable_fdw_small_cells"
+	};
 	static pg_atomic_uint64 *slots[HTABLE_NUM_ROW_HINTS];
 
-	if (slots[hint] == NULL && hint == HTABLE_HINT_WIDE_ROWS && htable_enable_shared_cache)
-		slots[hint] = compat_shared_segment("htable_fdw_wide_rows", sizeof(**slots) * NUM_SLOTS, init_slots);
+	if (slots[hint] == NULL && segments[hint] != NULL && htable_enable_shared_cache)
+		slots[hint] = compat_shared_segment(segments[hint], sizeof(**slots) * NUM_SLOTS, init_slots);
 	if (slots[hint] == NULL)
 		init_slots(slots[hint] = MemoryContextAlloc(TopMemoryContext, sizeof(**slots) * NUM_SLOTS));
 	return &slots[hint][(relid + MyDatabaseId) % NUM_SLOTS];
@@ -53,6 +63,33 @@ htable_set_row_hint(Oid relid, HtableRowHint hint, bool value)
 		pg_atomic_write_u64(slot_of_table(relid, hint), value ? table_id(relid) : 0);
 }
 
+/* The statistics have only the size of a whole map, while a read without values shows only the number of cells. */
+void
+htable_note_size_of_cells(Oid relid, const rc_scanner_stats *stats, bool has_values)
+{
+	double		least_bytes = (double) stats->cells * MIN_BYTES_OF_STRIPPED_VALUE;
+
+	/* A cell's key takes up to as many bytes again. */
+	if (stats->rows > 0 && stats->bytes > 2 * least_bytes && stats->bytes > stats->rows * HTABLE_MIN_BYTES_OF_LARGE_VALUES)
+		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, false);
+	else if (stats->cells > stats->rows * MIN_CELLS_OF_SLOW_FILTER &&
+			 (has_values || (double) stats->rows * get_relation_data_width(relid, NULL) < least_bytes))
+		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, true);
+}
+
+bool
+htable_has_small_cells(const HtableMapping *mapping, rc_net_families families)
+{
+	/* The many cells may belong to a map that is not read. */
+	for (int i = 0; i < mapping->natts && families.n > 0; i++)
+	{
+		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_MAP &&
+			!rc_netrow_has_family(&families, mapping->columns[i]->family))
+			return false;
+	}
+	return htable_has_row_hint(mapping->relid, HTABLE_HINT_SMALL_CELLS);
+}
+
 void
 htable_note_width_of_rows(const HtableScanDesc *desc)
 {
@@ -60,7 +97,11 @@ htable_note_width_of_rows(const HtableScanDesc *desc)
 
 	if (intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER)) == HTABLE_MARKER_TIMES &&
 		htable_qualifiers_of_columns(desc->mapping, desc->decoder->attnos) != NIL)
-		htable_set_row_hint(desc->mapping->relid, HTABLE_HINT_LARGE_VALUES, true);
+	{
+		htable_note_size_of_cells(desc->mapping->relid, stats, false);
+		htable_set_row_hint(desc->mapping->relid, HTABLE_HINT_LARGE_VALUES,
+							!htable_has_small_cells(desc->mapping, desc->used));
+	}
 	if (stats->cells > stats->rows * (desc->mapping->natts + MIN_UNDECLARED_CELLS_OF_WIDE_ROW))
 		htable_set_row_hint(desc->mapping->relid, HTABLE_HINT_WIDE_ROWS, true);
 }

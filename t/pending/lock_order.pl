@@ -78,7 +78,7 @@ while ($turns < 1000 && !state_of($holders[ ($turns + 1) % 2 ],
 }
 $_->do('ROLLBACK') for @holders;
 is(result_of($second), '', 'a batch gets rows that others lock in turn');
-cmp_ok($turns, '<', 1000, '... while they continue');
+cmp_ok($turns, '<', 10, '... after a few of their transactions');
 
 # The time is the promise: a quadratic search takes over a minute for this map.
 $first->do("INSERT INTO stock SELECT 9, 0, jsonb_object_agg('m' || i, 'v') FROM generate_series(1, 100000) i");

@@ -6,7 +6,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put release_is_before);
-use HTableUtils qw(state_of);
+use HTableUtils qw(plan_of state_of);
 use Test::More;
 
 use constant VALUE_BYTES => 50_000;
@@ -116,6 +116,28 @@ is(state_of($db, q{UPDATE other SET n = 9 WHERE k = '14'}), '23514', 'a CHECK co
 $db->do('SET htable_fdw.enable_projection = off');
 cmp_ok(received(q{UPDATE buffered SET n = n + 1 WHERE k = '27'}), '>', VALUE_BYTES,
 	'without enable_projection, the values are fetched');
+
+# ---- many small cells ----
+
+$db->do('RESET htable_fdw.enable_projection');
+my $members = q{(SELECT jsonb_object_agg('m' || i, repeat('v', %d)) FROM generate_series(1, %d) i)};
+$db->do(qq{DROP INDEX other_u_idx; DELETE FROM other});
+$db->do(qq{CREATE FOREIGN TABLE maps (k text OPTIONS (column ':key'), n int, m jsonb OPTIONS (column 'f:m*'))
+	SERVER hbase OPTIONS (table_name '$other', family 'f', $mode{buffered})});
+sub fill_maps { return $db->do(sprintf "DELETE FROM maps; INSERT INTO maps VALUES ('a', 1, $members)", @_) }
+sub strips { return plan_of($db, 'UPDATE maps SET n = n * 2', 'VERBOSE') =~ /without unused values/ ? 1 : 0 }
+fill_maps(1, 300);
+$db->do('ANALYZE maps');
+is(strips(), 0, 'HBase is spared the filter for a large map of small values');
+fill_maps(2000, 5);
+$db->do('ANALYZE maps');
+is(strips(), 1, '... but strips large values of a map');
+for my $sql ('UPDATE maps SET n = n * 2',
+	q{INSERT INTO maps VALUES ('a', 1) ON CONFLICT (k) DO UPDATE SET n = maps.n + 1})
+{
+	is(join('', map { fill_maps(@$_); $db->do($sql); strips() } [ 1, 300 ], [ 2000, 5 ]), '01',
+		"the size of the cells is learned without ANALYZE: $sql");
+}
 
 # ---- another program changes the row before COMMIT ----
 
