@@ -253,7 +253,10 @@ is(state_of($pg->db, "SET LOCAL ROLE $_"), '42501', "BYPASSRLS shows nothing: $_
 cmp_ok($pg->value('SET LOCAL ROLE mighty; SELECT count(id) FROM htable_redo'), '>', 0, '... but the other columns');
 $pg->run('DROP VIEW window_on_redo', 'ALTER DATABASE app SET session_preload_libraries = plpgsql');
 is(state_of($pg->session, "SET LOCAL ROLE backup; $search"), '42501', 'a query loads the library for that');
-$pg->run('ALTER DATABASE app RESET session_preload_libraries');
+$pg->run('CREATE SCHEMA tools', 'ALTER EXTENSION htable_fdw SET SCHEMA tools');
+is(state_of($pg->session, "SET LOCAL ROLE backup; SET LOCAL search_path = tools; $search"), '42501',
+	'... also after the extension has moved');
+$pg->run('ALTER EXTENSION htable_fdw SET SCHEMA public', 'ALTER DATABASE app RESET session_preload_libraries');
 ok($pg->shell('PGOPTIONS= pg_dump -U backup app >/dev/null'), 'a backup role can run pg_dump');
 $pg->run('CREATE PUBLICATION everything FOR ALL TABLES', q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
 my @sessions = map { $pg->session } 1, 2;
