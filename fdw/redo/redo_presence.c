@@ -16,8 +16,8 @@
 static bool is_worker = false;
 static int64 leaves_at = 0;		/* When the worker must exit for such a command, or 0. */
 
-LOCKTAG
-htable_redo_worker_lock_tag(Oid database)
+static LOCKTAG
+worker_lock_tag(Oid database)
 {
 	return htable_lock_tag(HTABLE_LOCK_CLASS_REDO, database, HTABLE_REDO_WORKER_LOCK);
 }
@@ -25,7 +25,7 @@ htable_redo_worker_lock_tag(Oid database)
 bool
 htable_redo_lock_worker(Oid database)
 {
-	LOCKTAG		tag = htable_redo_worker_lock_tag(database);
+	LOCKTAG		tag = worker_lock_tag(database);
 
 	return LockAcquire(&tag, ExclusiveLock, true, true) != LOCKACQUIRE_NOT_AVAIL;
 }
@@ -33,7 +33,7 @@ htable_redo_lock_worker(Oid database)
 void
 htable_redo_unlock_worker(Oid database)
 {
-	LOCKTAG		tag = htable_redo_worker_lock_tag(database);
+	LOCKTAG		tag = worker_lock_tag(database);
 
 	LockRelease(&tag, ExclusiveLock, true);
 }

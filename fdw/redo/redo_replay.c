@@ -83,13 +83,13 @@ earlier_failure(const HtableRedoReplay *replay, rc_bytes table)
 /* The callback's messages must not get the hint of replay_error_context, which is the innermost context. */
 static void
 call_after_item(const HtableRedoReplay *replay, HtableConnection *connection, const rc_journal_item *item,
-				const rc_redo_space *space)
+				const HtableRedoSender *sender)
 {
 	ErrorContextCallback *context = error_context_stack;
 
 	error_context_stack = context->previous;
 	if (replay->after_item != NULL)
-		replay->after_item(connection, item, space, replay->is_last_pass);
+		replay->after_item(replay, connection, item, sender);
 	error_context_stack = context;
 }
 
@@ -110,7 +110,7 @@ replay_item(HtableRedoReplay *replay, HtableRedoSender *sender, const rc_journal
 	if (connection != NULL && sender->error.status == RC_OK)
 	{
 		outcome = htable_redo_send(sender, connection, table_name, item);
-		call_after_item(replay, connection, item, &sender->space);
+		call_after_item(replay, connection, item, sender);
 	}
 	else if (htable_redo_postpone(sender, item))
 		outcome = connection != NULL ? HTABLE_REDO_STOPPED : HTABLE_REDO_REFUSED;
@@ -281,6 +281,8 @@ htable_redo_worker_main(Datum database)
 {
 	HtableRedoReplay replay = {htable_finisher_begin(database)};
 
+	/* A failure is recorded only by a process that has attached to the slots. */
+	(void) htable_redo_shared();
 	if (replay.id != 0)
 		htable_redo_replay(&replay);
 	else

@@ -5,7 +5,8 @@
 # key, and in a local table.  They reconnect by themselves.  An audit locks all accounts, and compares their balances
 # with the bookings.  A reader looks for the bookings of the newest local rows.  Some crashes hit a large UPDATE.
 #
-# In the last part no statement uses a foreign table after a failure, and HBase's Java client waits for the rows.
+# In the last part no statement uses a foreign table after a failure, unless the server has no worker processes, and
+# HBase's Java client waits for the rows.
 #
 #	HTABLE_TEST_CRASHES		restarts of PostgreSQL on a quiet cluster, three in four by a crash (68)
 #	HTABLE_TEST_FAILOVERS	promotions of a synchronous standby (10)
@@ -254,14 +255,38 @@ sub java_sees_all
 	return !grep { $_ != $rows } map { $t->htool("count\t" . $t->table($_)) } @sides;
 }
 
+# A statement sends only the COMMITs of its own database, and fails at the first one of the other.
+sub send_by_statements
+{
+	return eventually(sub {
+		!grep { !eval { $pg->session($_)->do('SELECT count(*) FROM outgoing UNION SELECT count(*) FROM incoming') } }
+			@databases;
+	});
+}
+
 my $standby;
+
+sub fail_over
+{
+	my ($restarts) = @_;
+	$pg->stop('immediate');
+	($pg, $standby) = ($standby, $pg);
+	$pg->stop && $pg->start if $restarts;
+	$workers->direct_to($pg);
+	return observe('postgres', 'SELECT pg_promote()');
+}
+
 my @failures = (
 	[ 'an outage', sub { sleep 2.5 } ],
 	[ 'a crash', sub { $pg->stop('immediate'); $pg->start } ],
 	[ 'cancels', sub { sleep 0.2; observe('postgres', 'SELECT pg_cancel_backend(pid) ' . appending()); sleep 1.5 } ],
-	[ 'a failover', sub { $pg->stop('immediate'); ($pg, $standby) = ($standby, $pg); $workers->direct_to($pg);
-		observe('postgres', 'SELECT pg_promote()') } ],
-	[ "a region server's death", sub { $cluster->kill_part('rs1') } ]);
+	[ 'a failover', \&fail_over ],
+	[ "a region server's death", sub { $cluster->kill_part('rs1') } ],
+	[ 'a failover to a standby made during the outage', sub {
+		$standby = synchronous_standby();
+		$pg->run('CREATE TABLE streamed (); DROP TABLE streamed');
+		fail_over(rand() < 0.5);
+	} ]);
 my ($longest, $with_entries) = (0, 0);
 @writers = map { my $database = $databases[ $_ % 2 ]; $workers->start("appender$_", sub { append($database) }) } 1 .. 6;
 for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
@@ -269,7 +294,7 @@ for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
 	my ($name, $fail) = @{ $failures[ $round % @failures ] };
 
 	# Mirrors and standbys need worker processes, so only three kinds of failures also happen without any.
-	my $has_no_worker = $round % 15 >= 5 && $round % 15 <= 7;
+	my $has_no_worker = $round % 18 >= 6 && $round % 18 <= 8;
 	if ($has_no_worker != ($pg->value('SHOW max_worker_processes') == 0))
 	{
 		$pg->run('ALTER SYSTEM SET max_worker_processes = ' . ($has_no_worker ? 0 : 8));
@@ -286,11 +311,12 @@ for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
 	$cluster->start_part('rs1') if $name =~ /death/;
 	my $began = now_ms();
 	eventually(sub { !observe('postgres', 'SELECT pid ' . appending()) });
-	$pg->session($_) for $has_no_worker ? @databases : 'postgres';
+	$pg->session('postgres');
+	send_by_statements() if $has_no_worker;
 	ok(eventually(\&java_sees_all, PROMISED_S) && now_ms() - $began < PROMISED_S * 1000,
 		"after $name" . ($has_no_worker ? ' without workers' : '') . ' all COMMITs arrive whole') or last;
 	$longest = now_ms() - $began if now_ms() - $began > $longest;
-	$with_entries += substr($pg->logged, $name eq 'a failover' ? 0 : $logged) =~ /was finished automatically/;
+	$with_entries += substr($pg->logged, $name =~ /failover/ ? 0 : $logged) =~ /was finished automatically/;
 	$standby->{finished} = 1 if $standby;
 }
 is($workers->stop(@writers), 0, 'the writers have lived');

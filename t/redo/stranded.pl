@@ -36,6 +36,8 @@ for my $drop ('SERVER hbase CASCADE', 'EXTENSION htable_fdw CASCADE', 'SCHEMA pu
 	like(messages_of($db, 'ALTER SERVER renamed OWNER TO leaver; DROP OWNED BY leaver CASCADE') . $db->state,
 		qr/out of range.*55006$/s, "... which is refused with HBase's reason if the role owns the server");
 	$db->do('ROLLBACK');
+	like($db->selectrow_array('SELECT last_error FROM htable_incomplete_commits'), qr/out of range/,
+		'... and makes no attempt without the user mapping');
 	is(state_of($db, 'DROP SERVER unused CASCADE'), '', 'a DROP that strands nothing succeeds');
 	$db = $pg->db if $drop =~ /DATABASE/;
 	like(messages_of($db, "DROP $drop") . $db->state, qr/out of range.*htable_commit_forget\(\d+\).*"doomed".*55006$/s,

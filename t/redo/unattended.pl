@@ -67,11 +67,13 @@ admin();
 arrives('after a crash, one connection to another database suffices');
 
 strand_and_crash($pg->session('second'), max_worker_processes => 1);
-admin();
-arrives('... also with one free process');
+my $bystander = admin();
+ok(eventually(sub { $bystander->do('SELECT'); $u->stored eq 'debit credit' }),
+	'with one free process, its transactions do');
 strand_and_crash($pg->db, max_worker_processes => 0);
-$pg->session;
-is($u->stored, 'debit credit', 'without a free process, a new session of the database sends the rows');
+$pg->session->do('SELECT');
+is($u->stored, 'debit', 'without a free process, a login does not contact HBase');
+is($pg->value("SELECT note FROM credit WHERE k = '$u->{key}'"), 'cut here', '... but a statement that needs the rows');
 $pg->run('ALTER SYSTEM RESET max_worker_processes');
 $pg->stop;
 $pg->start;
