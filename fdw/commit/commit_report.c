@@ -56,12 +56,12 @@ htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed
 	const char *server = htable_session_server_name(apply->connection);
 	const char *table = apply->table_name;
 	char	   *names = MemoryContextAllocExtended(context, strlen(server) + strlen(table) + 2, MCXT_ALLOC_NO_OOM);
-	char	   *table_name = names + strlen(server) + 1;
+	char	   *table_name;
 
 	if (names == NULL)
 		return;
 	strcpy(names, server);
-	strcpy(table_name, table);
+	table_name = strcpy(names + strlen(server) + 1, table);
 	for (int i = 0; i < list_length(rows) && (failed || nrows < MAX_ROWS_IN_COMMIT_REPORT); i++)
 	{
 		const HtableRowChange *change = list_nth(rows, i);

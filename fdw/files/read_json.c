@@ -303,7 +303,7 @@ convert_members_to_columns(HtableFileReadState *read, JsonReader *reader)
 		int			source = reader->sources[i];
 		HtableBadValue bad_buffer;
 		HtableBadValue *bad;
-		NullableDatum value;
+		NullableDatum value = {0};
 
 		if (!column->wanted || source == HTABLE_FIELD_ABSENT)
 			continue;

@@ -47,7 +47,7 @@ htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColum
 	for (Size i = 0; i < column->qualifier.len; i++)
 		counter = counter << 8 | column->qualifier.data[i];
 	/* Encoded column numbers of one or two bytes have their top bit inverted. */
-	if (column->qualifier.len <= 2)
+	if (column->qualifier.len == 1 || column->qualifier.len == 2)
 		counter ^= 0x80 << (column->qualifier.len - 1) * 8;
 	if (column->qualifier.len != table->qualifier_bytes || counter < FIRST_ENCODED_COLUMN_NUMBER ||
 		counter > PG_INT16_MAX)

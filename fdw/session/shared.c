@@ -187,6 +187,7 @@ htable_shared_publish(HtableShared *shared, const char *key, const void *answer,
 		entry->claimer_pid = 0;
 	if (answer != NULL)
 	{
+		Assert(entry != NULL);
 		/* Erase the old answer completely, since it may be a secret. */
 		memset(entry->answer, 0, entry->len);
 		memcpy(entry->answer, answer, len);

@@ -150,6 +150,7 @@ htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row, const rc
 								   (int) column->codec->null_form.len);
 			value = htable_bytes_view(form.data, form.len);
 		}
+		Assert(kept != NULL);
 		kept[bulk.nkept++] = (rc_cell) {.family = column->family,.qualifier = column->qualifier,.value = value};
 	}
 	htable_bulk_add_row(modify->load, &bulk);

@@ -61,7 +61,7 @@ parse_version(const char *text, unsigned long numbers[3])
 {
 	int			n = 0;
 
-	numbers[2] = 0;
+	numbers[0] = numbers[1] = numbers[2] = 0;
 	while (n < 3 && *text >= '0' && *text <= '9')
 	{
 		char	   *end;

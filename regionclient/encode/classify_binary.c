@@ -239,6 +239,7 @@ plausible_floats_of_majority_sign(const rc_value_set *set)
 		if (is_plausible_float(set->values[i]) && run->n++ == 0)
 			run->values = &set->values[i];
 	}
+	RC_ASSERT(runs[runs[1].n > runs[0].n].values != NULL);
 	return runs[runs[1].n > runs[0].n];
 }
 

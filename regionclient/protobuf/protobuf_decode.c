@@ -268,6 +268,7 @@ emit_value(message_decoder *d, const rc_protobuf_member *field, occurrence_range
 	rc_bytes	last = parts.count > 0 ? occurrence_at(d, parts.first + parts.count - 1)->bytes : rc_bytes_of("", 0);
 	rc_reader	r;
 
+	RC_ASSERT(field->type != NULL || (field->kind != RC_TYPE_MESSAGE && field->kind != RC_TYPE_GROUP));
 	rc_reader_init(&r, last);
 	if (field->kind == RC_TYPE_MESSAGE || field->kind == RC_TYPE_GROUP)
 		emit_message(d, field->type, parts, field->is_repeated && field->type->is_map_entry);

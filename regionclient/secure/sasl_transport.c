@@ -115,7 +115,7 @@ receive_into_buffer(sasl_connection *s, size_t need, bool *ended, rc_error *err)
 	uint8_t    *to;
 	rc_status	status;
 
-	RC_ASSERT(s->plain.len == 0);
+	RC_ASSERT(s->plain.len == 0 && s->in_at <= s->in.len);
 	if (s->in_at > 0)
 	{
 		memmove(s->in.data, have.data, have.len);

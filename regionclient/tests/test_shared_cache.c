@@ -261,6 +261,7 @@ test_sharing_between_clients(void)
 
 	cache_test_region(one, "t", 2, 3, 7, 5);
 	cache_test_region(one, "t", 3, 4, 9, 5);
+	RC_ASSERT(region != NULL);
 	rc_server_doubt(region->server);
 	ok(cached_port_for_key(one, "t", 1) == 0 && cached_port_for_key(one, "t", 2) == 0 &&
 	   cached_port_for_key(one, "t", 3) == 9,

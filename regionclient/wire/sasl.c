@@ -46,8 +46,8 @@ read_length_prefixed(rc_reader *r, rc_bytes *part, rc_error *err)
 static rc_status
 read_login_refusal(rc_reader *r, rc_error *err)
 {
-	rc_bytes	java_class;
-	rc_bytes	reason;
+	rc_bytes	java_class = {0};
+	rc_bytes	reason = {0};
 	rc_status	status = read_length_prefixed(r, &java_class, err);
 
 	if (status == RC_OK)

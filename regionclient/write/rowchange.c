@@ -470,7 +470,7 @@ rc_net_add_put_mutation(const rc_cell *put, int64_t ttl, rc_mutation *mutations,
 {
 	rc_mutation *last = *n > 0 ? &mutations[*n - 1] : NULL;
 
-	if (last != NULL && last->kind == RC_PUT && last->ttl == ttl && last->cells + last->ncells == put)
+	if (*n > 0 && last->kind == RC_PUT && last->ttl == ttl && last->cells + last->ncells == put)
 		last->ncells++;
 	else
 		mutations[(*n)++] = (rc_mutation) {RC_PUT, put, 1, ttl};

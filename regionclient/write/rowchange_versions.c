@@ -279,9 +279,7 @@ rc_net_versions_are_applied(const rc_netrow *net, const rc_row *stored)
 		const rc_cell *cell = &stored->cells[i];
 		const rc_net_version *version = find_version(net, cell->family, cell->qualifier, (int64_t) cell->timestamp);
 
-		if (version != NULL && !rc_bytes_equal(version->value, cell->value))
-			return false;
-		if (version != NULL && version->value.data == NULL)
+		if (version != NULL && (version->value.data == NULL || !rc_bytes_equal(version->value, cell->value)))
 			return false;
 		found += version != NULL;
 	}

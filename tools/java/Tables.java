@@ -178,7 +178,7 @@ final class Tables {
         boolean reopened = otherServer(from, server) == null;
         long[] asked = {0};
         if (reopened) {
-            admin.unassign(from.getRegion().getRegionName(), false);
+            admin.unassign(from.getRegion().getRegionName());
             admin.assign(from.getRegion().getRegionName());
         }
         await("moved region of " + name, () -> {
@@ -200,7 +200,7 @@ final class Tables {
         byte[] region = admin.getRegions(name).stream().filter(each -> each.containsRow(key))
             .findFirst().orElseThrow().getRegionName();
         switch (change) {
-            case "close": admin.unassign(region, false); break;
+            case "close": admin.unassign(region); break;
             case "open": admin.assign(region); break;
             case "truncate": truncateRegion(region); break;
             default: throw new IllegalArgumentException("a region cannot " + change);
@@ -263,6 +263,7 @@ final class Tables {
     }
 
     /** Returns the online regions, without split parents and unassigned regions. */
+    @SuppressWarnings("deprecation") // RegionInfo offers clients no other way to tell these states.
     List<HRegionLocation> online(TableName name) throws IOException {
         List<HRegionLocation> list = new ArrayList<>();
         try (RegionLocator locator = connection.getRegionLocator(name)) {

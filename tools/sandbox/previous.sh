@@ -10,8 +10,8 @@
 # All SQL tests and all groups of the release's t/schedule run, at the size and with the seeds of a
 # default run, so that the checks have the same names each time.  These tests are left out:
 #
-#   - Unit tests, and the groups repository and test_tools of either schedule.  They examine the release's
-#     sources and never reach today's library.
+#   - Unit tests, and the groups repository, analyzers and test_tools of either schedule.  They examine the
+#     release's sources and never reach today's library.
 #   - t/full, t/secure and t/clients.  Each needs servers or packages of its own, and together they
 #     would double the full run.
 #

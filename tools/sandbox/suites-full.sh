@@ -21,6 +21,7 @@ full_parts() {
     cat <<'PARTS'
 secure           servers              the parts of --full --secure, in the secured sandbox
 lint             -                    tools/lint, and group repository of t/schedule
+analyzers        -                    tools/analyze: Clang's analyzer and javac -Xlint
 test_tools       -                    group test_tools of t/schedule
 sql              servers              the SQL tests
 unit             -                    the unit tests, with sanitizers and without

@@ -19,7 +19,7 @@ directory.  Or those named, on servers that are up, building only what has chang
 A script may be named without its directory: joins is join/joins.  A directory, such
 as mirror/ or t/mirror, names all tests in it.
 
-  --rest   the other scripts, and the tests with Kerberos; .ci/run runs both kinds
+  --rest   the other scripts, the analyzers, and the tests with Kerberos; .ci/run runs both kinds
   --list   the names, the run that has each test, and what it checks; with --full the parts,
            and which have passed
   --full   both kinds, more of the random tests, from a random seed (HTABLE_TEST_SEED), and the tests
@@ -120,6 +120,7 @@ suites_up() {
 suites_packages_missing() {
     if with_coverage; then command -v gcovr >/dev/null || echo gcovr; fi
     "$ROOT/tools/lint" packages
+    if [ "$SUITES_REST" = yes ] || [ "$SUITES_FULL" = yes ]; then "$ROOT/tools/analyze" packages; fi
 }
 
 # ---- lanes ----
@@ -190,9 +191,10 @@ suites_open_rest() {
     lane secure gives_way 5 suite_part secure suite_secure
     suite_part scripts_busy scripts_queue busy
     lanes_wait
+    lane analyzers gives_way 10 suite_part analyzers suite_analyzers
     lane fakes suite_part scripts_fake scripts_queue fakes
     suite_part scripts_waiting suite_scripts_waiting
-    lanes_wait
+    lanes_wait fakes
     if [ "$SUITES_FULL" = yes ]; then suite_part scripts_long scripts_queue long; fi
     lane test_tools gives_way 19 suite_part test_tools tests_queue_group test_tools
     suite_part scripts_alone suite_scripts_alone
@@ -224,6 +226,9 @@ suite_lint() {
     tests_queue 1 lint
     tests_queue_group repository
 }
+
+# They get only the processor time that other tests leave.
+suite_analyzers() { HTABLE_TEST_TIMEOUT=${HTABLE_TEST_TIMEOUT:-1800} tests_queue_group analyzers; }
 
 suite_sql() {
     suite_fixtures

@@ -197,7 +197,7 @@ tests_queue_group() {
 }
 
 # Prints, in one line, the names of the tests that check the repository and the test tools, not the product.
-tests_of_repository() { echo "lint $(tests_of_group repository test_tools | paste -sd ' ')"; }
+tests_of_repository() { echo "lint $(tests_of_group repository analyzers test_tools | paste -sd ' ')"; }
 
 # Prints the slowest tests, and the totals as the last line.  Checks of the repository have separate totals, and
 # count in the last line only if they fail.
