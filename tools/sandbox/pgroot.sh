@@ -133,7 +133,8 @@ pgroot_make() {
             ln -s "${bindir%/bin}" "$root${bindir%/bin}" ;;
         "$CACHE"/*)
             # One that we built: PostgreSQL's user may not be able to enter the cache.
-            cp -a "${bindir%/bin}/." "$root${bindir%/bin}/" ;;
+            cp -a "${bindir%/bin}/." "$root${bindir%/bin}/"
+            if with_assertions; then assert_wrap_server "$root$bindir"; fi ;;
         *)
             cp -L "$bindir"/* "$root$bindir/"
             pgroot_link "$root" "$("$config" --pkglibdir)"

@@ -1,6 +1,6 @@
 # pgsource.sh - a PostgreSQL that this system has neither installed nor packaged:
 # built once from Debian's source package, and kept in the cache as pg-VERSION, or
-# with assertions as pg-assert-VERSION.  Debian has no source of 16, which comes from
+# with assertions as pg-debug-VERSION.  Debian has no source of 16, which comes from
 # conda-forge instead if micromamba exists.
 #
 # Its source and not its binaries, because those want the C library of the
@@ -16,7 +16,7 @@ PGSOURCE_CONDA_MAJOR=16
 PGSOURCE_CONDA_NEED_MB=500
 
 # The beginning of the names of builds in the cache.
-pgsource_kind() { if with_assertions; then echo pg-assert; else echo pg; fi; }
+pgsource_kind() { if with_assertions; then echo pg-debug; else echo pg; fi; }
 
 # pgsource_config MAJOR: pg_config of the newest that was built, or nothing.  Folders
 # are pg-19~beta2, pg-19~rc1, pg-19.1, and sorted in this order.
@@ -56,6 +56,7 @@ pgsource_packages_missing() {
     command -v bzip2 >/dev/null || echo bzip2
     has_header zlib.h || echo zlib1g-dev
     has_header readline/readline.h || echo libreadline-dev
+    if with_assertions; then has_header valgrind/memcheck.h || echo valgrind; fi
 }
 
 pgsource_ensure() {
@@ -146,6 +147,7 @@ pgsource_build() {
             LDFLAGS="-Wl,-rpath,'\$\$ORIGIN/../lib:\$\$ORIGIN/..'" &&
         make -s -j2 &&
         make -s DESTDIR="$dir/new" install &&
+        cp src/tools/valgrind.supp "$dir/new$prefix/share/" &&
         for module in $PGSOURCE_CONTRIB; do
             make -s -j2 -C "contrib/$module" DESTDIR="$dir/new" install || exit
         done

@@ -4,10 +4,10 @@
 # Tests with servers of their own leave their logs in HTABLE_SERVER_LOGS (keep_server_log in
 # t/lib/HTableTest.pm).
 
-# Matches failed assertions, crashes (except by SIGKILL, which tests send), sanitizer reports, leaks and memory
-# corruption.
+# Matches failed assertions, crashes (except by SIGKILL, which tests send), reports of sanitizers and Valgrind, leaks
+# and memory corruption.
 SERVER_LOG_FAULTS='TRAP: |PANIC:  |terminated by signal (4|6|7|8|11):'
-SERVER_LOG_FAULTS+='|: runtime error: |[A-Za-z]Sanitizer'
+SERVER_LOG_FAULTS+='|: runtime error: |[A-Za-z]Sanitizer|VALGRIND-ERROR'
 SERVER_LOG_FAULTS+='|WARNING:  (.*\bleak(ed)?\b|.* not closed|.* still (active|referenced)|.*left non-empty SPI stack'
 SERVER_LOG_FAULTS+='|problem in |detected write past|.*failed to produce an equal|[A-Za-z]+Transaction while in )'
 

@@ -57,6 +57,7 @@ rights           -                    t/full/rights.pl on an HBase with ACLs and
 kerberos         -                    t/full/kerberos.pl on an HBase with Kerberos and no ACLs
 bulk_cluster     -                    t/full/bulk_cluster.pl on a cluster that can read S3
 bulk_kerberos    -                    t/full/bulk_kerberos.pl on an HBase and an HDFS with Kerberos
+valgrind         -                    some SQL tests and scripts in the sandbox of --assert, under Valgrind
 pipeline         -                    ./sandbox pipeline
 package          servers              ./sandbox package
 images           -                    .ci/images, and actionlint on the workflows
@@ -157,6 +158,7 @@ suites_open_full() {
     suite_cluster_parts
     suite_part bulk_cluster suite_bulk_cluster
     lanes_wait
+    suite_part valgrind suite_valgrind
     suite_part phoenix_cluster suite_phoenix_cluster
     suite_part mirror_chaos suite_mirror_chaos      # alone: it wants the last change within 10 s
 }
