@@ -117,6 +117,14 @@ is(outcome(sub { Bench::Limits::checked('shown', 1e9) }), '0 ', 'a figure with t
 is(outcome(sub { Bench::Limits::checked('rate', 99) }), "2 regression: rate: 99, but the limit is at least 100\n",
 	'a lower rate is a regression, and fails the run');
 ok(!eval { Bench::Limits::checked('renamed', 1); 1 }, 'a figure without a limit is an error');
+{
+	local $Bench::Limits::GOAL{rate} = 'at least 200';
+	local $Bench::Limits::LIMIT{'rate, slow'} = 'at least 10';
+	is(outcome(sub { Bench::Limits::checked('rate', @$_) for [200], [ 10, 'slow' ] }), '0 ',
+		'a missed goal is no regression, and a line may have its own limit');
+	like(join('', Bench::Limits::missed_goals()), qr/--- \|\| rate, slow \| at least 200 \|$/,
+		'... but the page lists it');
+}
 Bench::Limits::apply_if(0);
 is(outcome(sub { Bench::Limits::checked('rate', 99) }), '0 ', 'a run with other sizes is not judged');
 Bench::Limits::apply_if(1);

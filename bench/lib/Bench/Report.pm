@@ -46,6 +46,7 @@ sub print_page { print map { "$_\n" } @_ }
 sub write_page
 {
 	my ($path, @lines) = @_;
+	push @lines, Bench::Limits::missed_goals();
 	make_path(dirname($path));
 	open my $file, '>', $path or die "$path: $!\n";
 	print $file map { "$_\n" } @lines;
@@ -185,7 +186,7 @@ sub markdown
 	my $md = md_heading($report->{setting}) . "![ratios](latest.svg)\n\n"
 		. md_times($report, 'near') . md_times($report, 'far') . md_checks($report)
 		. md_costs($report, 'near') . md_costs($report, 'far') . md_failures($report);
-	return $md =~ s/\n+\z/\n/r;
+	return join "\n", $md =~ s/\n+\z//r, Bench::Limits::missed_goals(), q{};
 }
 
 # ---- the terminal ----
