@@ -63,7 +63,6 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 		 bms_is_member(column->attnum, decoder->unreadable)))
 		return;
 	/* A more specific hint below replaces this one.  Without its format, a Unix time is no time. */
-	Assert(column->codec != NULL || (column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_KEY));
 	if (column->codec != NULL && column->codec->format != NULL && column->codec->encoding == HTABLE_ENCODING_TEXT)
 		errhint("To read other spellings, use ALTER COLUMN ... OPTIONS (DROP format)%s. Type text then reads any text.",
 				strncmp(column->codec->format, "epoch", strlen("epoch")) == 0 ? " and type numeric" :
@@ -75,5 +74,8 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 			 column->kind == HTABLE_COLUMN_QUALIFIER ||
 			 (column->kind == HTABLE_COLUMN_KEY &&
 			  column == decoder->mapping->keys[decoder->mapping->nkeys - 1].column))
+	{
+		Assert(column->codec != NULL);
 		add_hint_suggesting_type(column, decoder->decoded);
+	}
 }
