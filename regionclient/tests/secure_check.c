@@ -5,7 +5,7 @@
  *		secure_check KEYTABS TICKET_PROGRAM
  *
  * Both ends are in this process, over a pair of sockets.  The client's end is the transport that connections use;
- * the server's end is GSSAPI with HBase's key.  The program needs a KDC, so t/secure/lies.pl runs it.
+ * the server's end is GSSAPI with HBase's key.  The program needs a KDC, so t/secure/false_responses.pl runs it.
  */
 #include "regionclient/secure/secure.h"
 

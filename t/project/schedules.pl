@@ -54,7 +54,7 @@ my %subjects = map { m{^t/(\w+)/.*[.]pl$} ? ($1 => 1) : () } @files;
 is(join(' ', grep { !$quick_in{$_} } sort keys %subjects), '', 'the quick run has a script of each directory');
 
 is(join(' ', map { /^\[(\w+)\] [1-9] / } lines_of('t/schedule')),
-	'quick repository busy fakes waiting serial long test_tools alone alone_long',
+	'quick repository busy fakes waiting serial long analyzers test_tools alone alone_long',
 	't/schedule has the groups that the sandbox runs');
 
 my ($last_group) = join("\n", lines_of('t/schedule')) =~ /^\[alone\] (.*)/ms;

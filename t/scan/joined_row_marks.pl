@@ -1,5 +1,5 @@
-# copies.pl - a statement that changes or locks local rows reads only the columns that it uses of a joined foreign
-# table, and has all of these when it rechecks a concurrently changed row.
+# joined_row_marks.pl - a statement that changes or locks local rows reads only the columns that it uses of a joined
+# foreign table, and has all of these when it rechecks a concurrently changed row.
 use strict;
 use warnings;
 
@@ -11,7 +11,7 @@ use HTableTest qw(explain_text wait_for);
 use HTableUtils qw(plan_values);
 use Test::More;
 
-my $t = HTableTest->begin('copies');
+my $t = HTableTest->begin('joined_row_marks');
 my ($db, $other) = map { $t->connect } 1, 2;
 my $table = $t->table('wide');
 $t->htool("create\t$table\tf");

@@ -1,4 +1,4 @@
-# verdict.pl - the exit status of `./sandbox test` depends only on the results of the tests.
+# exit_status.pl - the exit status of `./sandbox test` depends only on the results of the tests.
 #
 # The scripts run with pipefail.  If the reader of a pipe exits before the end of its input, the
 # writer can die of SIGPIPE, and the script then fails with status 141 by chance.

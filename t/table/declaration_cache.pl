@@ -1,6 +1,6 @@
-# declared.pl - a statement that begins after a committed ALTER uses the new declaration of foreign tables, columns,
-# servers, user mappings and types, also in sessions that have cached the old one, and in prepared plans, functions and
-# partitioned tables.  The cache of declarations stays small.
+# declaration_cache.pl - a statement that begins after a committed ALTER uses the new declaration of foreign tables,
+# columns, servers, user mappings and types, also in sessions that have cached the old one, and in prepared plans,
+# functions and partitioned tables.  The cache of declarations stays small.
 use strict;
 use warnings;
 

@@ -1,4 +1,5 @@
-# differences.pl - a test of the previous release passes only if each of its differences is listed with a valid reason.
+# listed_differences.pl - a test of the previous release passes only if each of its differences is listed with a valid
+# reason.
 use strict;
 use warnings;
 

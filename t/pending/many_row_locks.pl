@@ -1,5 +1,5 @@
-# rowsets.pl - a transaction of many rows blocks only the sessions that touch the same rows; no update is lost, and
-# deadlocks, timeouts and cancels end a wait.
+# many_row_locks.pl - a transaction of many rows blocks only the sessions that touch the same rows; no update is lost,
+# and deadlocks, timeouts and cancels end a wait.
 use strict;
 use warnings;
 
@@ -15,7 +15,7 @@ use Test::More;
 
 my $rounds = how_many('HTABLE_TEST_ROUNDS', 15, 60);
 
-my $t = HTableTest->begin('rowsets');
+my $t = HTableTest->begin('many_row_locks');
 my ($db, $keeper, $big, $other) = map { $t->connect } 1 .. 4;
 my $table = $t->table('acc');
 $_->do('SET client_min_messages = error') for $db, $keeper, $big, $other;

@@ -1,4 +1,4 @@
-# whole.pl - a COMMIT of exclusive tables is all or nothing, whatever fails after its commit record.
+# all_or_nothing.pl - a COMMIT of exclusive tables is all or nothing, whatever fails after its commit record.
 #
 # Each transaction takes an amount from table "debit", adds it to "credit", and inserts a local row.  The second write
 # passes a proxy, where the COMMIT is cut.  The background worker is read-only, so that statements finish the COMMITs.
@@ -15,7 +15,7 @@ use HTableTest qw(messages_of put);
 use HTableUtils qw(outcome state_of);
 use Test::More;
 
-my $t = HTableTest->begin('whole', bare => 1);
+my $t = HTableTest->begin('all_or_nothing', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off', wal_level => 'logical');
 my $gate = HTableGate->for_sandbox;
 my %hbase = map { $_ => $t->table($_) } qw(debit credit large);

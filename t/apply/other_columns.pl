@@ -1,4 +1,5 @@
-# neighbors.pl - writers of other columns never make a COMMIT fail, and writers of the same ones cost an UPDATE little.
+# other_columns.pl - writers of other columns never make a COMMIT fail, and writers of the same ones cost an UPDATE
+# little.
 use strict;
 use warnings;
 
@@ -12,7 +13,7 @@ use Test::More;
 
 plan skip_all => 'guards need HBase 2.3' if release_is_before('2.3');
 
-my $t = HTableTest->begin('neighbors');
+my $t = HTableTest->begin('other_columns');
 my ($db, $other) = map { $t->connect } 1, 2;
 my $gate = HTableGate->for_sandbox;
 my ($key, $time) = (q{k text OPTIONS (column ':key') COLLATE "C"}, q{at bigint OPTIONS (column ':timestamp')});

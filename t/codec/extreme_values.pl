@@ -1,4 +1,4 @@
-# edges.pl - the least, greatest, infinite and neighbouring values of each type, in each encoding,
+# extreme_values.pl - the least, greatest, infinite and neighbouring values of each type, in each encoding,
 # are stored and read back or are refused, and conditions on them find what they find in a local table.
 #
 # t/lib/HTableEdges.pm has the table of types, encodings and values.
@@ -28,7 +28,7 @@ note("seed $seed");
 my @operators = qw(< <= = >= > <>);
 my @zones = ('UTC', 'Pacific/Kiritimati', 'America/Los_Angeles', '<+167>-167', '<-167>+167');
 
-my $t = HTableTest->begin('edges');
+my $t = HTableTest->begin('extreme_values');
 my $db = $t->connect;
 my $table = $t->table('values');
 $db->do($_) for 'SET client_min_messages = error', 'SET timezone = UTC', 'SET synchronous_commit = off',

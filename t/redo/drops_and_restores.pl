@@ -1,4 +1,4 @@
-# stranded.pl - no DROP loses a committed row, and a copy of the data directory sends none by itself.
+# drops_and_restores.pl - no DROP loses a committed row, and a copy of the data directory sends none by itself.
 use strict;
 use warnings;
 
@@ -12,7 +12,7 @@ use HTableUnsent;
 use HTableUtils qw(state_of);
 use Test::More;
 
-my $t = HTableTest->begin('stranded', bare => 1);
+my $t = HTableTest->begin('drops_and_restores', bare => 1);
 my $u = HTableUnsent->new($t, wal_keep_size => '1GB');
 my $pg = $u->{pg};
 my %settings = HTableUnsent::SETTINGS;

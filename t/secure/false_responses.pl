@@ -1,4 +1,4 @@
-# lies.pl - the client withstands servers that send false responses during a Kerberos login, or afterwards.
+# false_responses.pl - the client withstands servers that send false responses during a Kerberos login, or afterwards.
 #
 # The fake servers are in regionclient/tests/secure_check.c, which needs the sandbox's KDC.
 use strict;

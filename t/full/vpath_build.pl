@@ -1,5 +1,5 @@
-# elsewhere.pl - a build outside the source directory installs the same files as a build inside it (Debian packages are
-# built that way).
+# vpath_build.pl - a build outside the source directory installs the same files as a build inside it (Debian packages
+# are built that way).
 use strict;
 use warnings;
 

@@ -1,4 +1,4 @@
-# upserting.pl - upserts of many sessions at once lose no sum; the library must be loaded
+# concurrent_upserts.pl - upserts of many sessions at once lose no sum; the library must be loaded
 # first, and says so; MERGE works through a view from PostgreSQL 17 on.
 use strict;
 use warnings;
@@ -14,7 +14,7 @@ use Test::More;
 my $clients = 8;
 my $transactions = 40;
 
-my $t = HTableTest->begin('upserting');
+my $t = HTableTest->begin('concurrent_upserts');
 my $db = $t->connect;
 my $version = $db->{pg_server_version};
 my $table = $t->table('counter');

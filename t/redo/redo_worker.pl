@@ -1,4 +1,4 @@
-# unattended.pl - a committed transaction reaches HBase without a statement, and meanwhile holds up nothing else.
+# redo_worker.pl - a committed transaction reaches HBase without a statement, and meanwhile holds up nothing else.
 use strict;
 use warnings;
 
@@ -13,7 +13,7 @@ use HTableUnsent;
 use HTableUtils qw(outcome state_of);
 use Test::More;
 
-my $t = HTableTest->begin('unattended', bare => 1);
+my $t = HTableTest->begin('redo_worker', bare => 1);
 my $u = HTableUnsent->new($t, max_connections => 12, max_worker_processes => 4, max_wal_senders => 1,
 	max_logical_replication_workers => 0, autovacuum_max_workers => 1);
 my $pg = $u->{pg};

@@ -1,4 +1,4 @@
-# proofs.pl - HBase counts rows with keys and cells of every type that has a proof, and never
+# counted_types.pl - HBase counts rows with keys and cells of every type that has a proof, and never
 # counts one that does not decode.  Where there is no proof, the planner does not try.
 #
 #	HTABLE_TEST_SEED		decides how values are damaged
@@ -15,7 +15,7 @@ use Test::More;
 my $mutants = how_many('HTABLE_TEST_MUTANTS', 6, 200);
 srand($ENV{HTABLE_TEST_SEED} // 1);
 
-my $t = HTableTest->begin('proofs');
+my $t = HTableTest->begin('counted_types');
 my $db = $t->connect;
 my $table = $t->table('values');
 $t->htool("create\t$table\tcf");

@@ -1,5 +1,5 @@
-# folder.pl - the library finds its programs in its own directory, wherever that is: PostgreSQL 18 loads extensions from
-# several.
+# helper_programs.pl - the library finds its programs in its own directory, wherever that is: PostgreSQL 18 loads
+# extensions from several.
 use strict;
 use warnings;
 
@@ -10,7 +10,7 @@ use lib "$FindBin::RealBin/../lib";
 use HTableTest qw(put sqlstate_of);
 use Test::More;
 
-my $t = HTableTest->begin('folder', bare => 1);
+my $t = HTableTest->begin('helper_programs', bare => 1);
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf", put($table, 'a', 'cf', 'n', '1'));
 chomp(my $installed = qx{'$ENV{PG_CONFIG}' --pkglibdir});
