@@ -18,6 +18,9 @@
 /* Rows with fewer cells pass that filter quickly. */
 #define MIN_CELLS_OF_SLOW_FILTER	16
 
+/* A statement with fewer rows says too little about the others. */
+#define MIN_ROWS_TO_JUDGE_CELLS		8
+
 /* Slots of each hint.  It is prime, since the OIDs of tables are often equally spaced. */
 #define NUM_SLOTS	509
 
@@ -65,29 +68,41 @@ htable_set_row_hint(Oid relid, HtableRowHint hint, bool value)
 
 /* The statistics have only the size of a whole map, while a read without values shows only the number of cells. */
 void
-htable_note_size_of_cells(Oid relid, const rc_scanner_stats *stats, bool has_values)
+htable_note_size_of_cells(Oid relid, const rc_scanner_stats *stats, bool is_sample)
 {
 	double		least_bytes = (double) stats->cells * MIN_BYTES_OF_STRIPPED_VALUE;
 
+	if (stats->rows < (is_sample ? 1 : MIN_ROWS_TO_JUDGE_CELLS))
+		return;
 	/* A cell's key takes up to as many bytes again. */
-	if (stats->rows > 0 && stats->bytes > 2 * least_bytes && stats->bytes > stats->rows * HTABLE_MIN_BYTES_OF_LARGE_VALUES)
+	if (stats->bytes > 2 * least_bytes && stats->bytes > stats->rows * HTABLE_MIN_BYTES_OF_LARGE_VALUES)
 		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, false);
 	else if (stats->cells > stats->rows * MIN_CELLS_OF_SLOW_FILTER &&
-			 (has_values || (double) stats->rows * get_relation_data_width(relid, NULL) < least_bytes))
+			 (is_sample || (double) stats->rows * get_relation_data_width(relid, NULL) < least_bytes))
 		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, true);
 }
 
 bool
 htable_has_small_cells(const HtableMapping *mapping, rc_net_families families)
 {
-	/* The many cells may belong to a map that is not read. */
-	for (int i = 0; i < mapping->natts && families.n > 0; i++)
+	int			map_bytes = 0;
+	int			largest_value = 0;
+
+	if (!htable_has_row_hint(mapping->relid, HTABLE_HINT_SMALL_CELLS))
+		return false;
+	for (int i = 0; i < mapping->natts; i++)
 	{
-		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_MAP &&
-			!rc_netrow_has_family(&families, mapping->columns[i]->family))
-			return false;
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || (families.n > 0 && !rc_netrow_has_family(&families, column->family)))
+			continue;
+		if (column->kind == HTABLE_COLUMN_MAP)
+			map_bytes = Max(map_bytes, get_attavgwidth(mapping->relid, i + 1));
+		else
+			largest_value = Max(largest_value, get_attavgwidth(mapping->relid, i + 1));
 	}
-	return htable_has_row_hint(mapping->relid, HTABLE_HINT_SMALL_CELLS);
+	/* The hint may come from unusual rows or another family, so a large column outweighs it. */
+	return largest_value < Max(map_bytes, HTABLE_MIN_BYTES_OF_LARGE_VALUES);
 }
 
 void

@@ -86,8 +86,10 @@ $restored = $pg->sibling("$backup $pg->{home} -R", %settings);
 $pg->finish;
 $restored->start;
 promote($restored);
+$standby = $restored->sibling("$backup $restored->{home} -R", %settings);
 is(inherited($restored), '1 of 1', 'a standby that has never reached its primary is a copy');
-$standby = standby_of($restored);
+$restored->run('TABLE debit');
+stream($standby, $restored);
 promote($standby);
 is(inherited($standby), '1 of 1', '... and its own standby leaves the decision to the operator, too');
 $standby->finish;
@@ -101,7 +103,7 @@ messages_of($restored->db, $_) for q{UPDATE credit SET note = 'newer' WHERE k IN
 	q{UPDATE credit SET note = 'newer' WHERE k = 'g'};
 like(messages_of($restored->db,
 		'CREATE TABLE report AS SELECT r.* FROM htable_incomplete_commits, htable_commit_finish(id) r'),
-	qr/^WARNING: +\d rows of HBase table .* have changed since/, 'htable_commit_finish warns of changed rows');
+	qr/^WARNING: .* has changed since.*\n.*row key is \W?a\b/, 'htable_commit_finish warns of changed rows');
 is(outcome($restored->db, q{SELECT string_agg(encode(row_key, 'escape'), '' ORDER BY row_key), outcome FROM report}
 	. ' GROUP BY 2'), 'aceg,changed since', '... and returns those in which a newer change hides its own');
 is($restored->value(q{SELECT string_agg(concat(k, ':', note), ' ' ORDER BY k) FROM credit}),

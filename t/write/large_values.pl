@@ -124,7 +124,8 @@ my $members = q{(SELECT jsonb_object_agg('m' || i, repeat('v', %d)) FROM generat
 $db->do(qq{DROP INDEX other_u_idx; DELETE FROM other});
 $db->do(qq{CREATE FOREIGN TABLE maps (k text OPTIONS (column ':key'), n int, m jsonb OPTIONS (column 'f:m*'))
 	SERVER hbase OPTIONS (table_name '$other', family 'f', $mode{buffered})});
-sub fill_maps { return $db->do(sprintf "DELETE FROM maps; INSERT INTO maps VALUES ('a', 1, $members)", @_) }
+my $ten = 'FROM generate_series(1, 10) k';
+sub fill_maps { return $db->do(sprintf "DELETE FROM maps; INSERT INTO maps SELECT k, 1, $members $ten", @_) }
 sub strips { return plan_of($db, 'UPDATE maps SET n = n * 2', 'VERBOSE') =~ /without unused values/ ? 1 : 0 }
 fill_maps(1, 300);
 $db->do('ANALYZE maps');
@@ -133,11 +134,14 @@ fill_maps(2000, 5);
 $db->do('ANALYZE maps');
 is(strips(), 1, '... but strips large values of a map');
 for my $sql ('UPDATE maps SET n = n * 2',
-	q{INSERT INTO maps VALUES ('a', 1) ON CONFLICT (k) DO UPDATE SET n = maps.n + 1})
+	qq{INSERT INTO maps SELECT k, 1 $ten ON CONFLICT (k) DO UPDATE SET n = maps.n + 1})
 {
 	is(join('', map { fill_maps(@$_); $db->do($sql); strips() } [ 1, 300 ], [ 2000, 5 ]), '01',
 		"the size of the cells is learned without ANALYZE: $sql");
 }
+$db->do($_) for sprintf("INSERT INTO maps VALUES ('a', 1, $members)", 1, 300),
+	q{DELETE FROM maps WHERE k = 'a' AND n = 1};
+is(strips(), 1, '... but not from one unusual row');
 
 # ---- another program changes the row before COMMIT ----
 
