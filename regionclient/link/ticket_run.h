@@ -57,4 +57,7 @@ extern int64_t rc_tickets_next_tick(const rc_tickets *tickets);
 /* Parses the output of htable_ticket, modifying the string.  Exported for tests. */
 extern rc_status rc_tickets_parse_output(rc_tickets *tickets, char *output, rc_error *err);
 
+/* Has a recent run got some tickets, but lacked the time for others? */
+extern bool rc_tickets_arrive_slowly(const rc_tickets *tickets);
+
 #endif							/* RC_TICKET_RUN_H */
