@@ -82,6 +82,7 @@ struct rc_client
 							  void (*visit) (rc_client *client, const char *host, const char *service));
 	/* tells other clients, through the shared cache, that a server did not respond */
 	void		(*share_doubt) (const rc_server *server);
+	void		(*doubt_registry) (const rc_server *server);	/* rc_registry_doubt */
 	int64_t		deadline;		/* set by rc_client_set_deadline; 0 if there is none */
 	int64_t		active_at;		/* when received bytes were last processed */
 	uint64_t	random;			/* state of the generator for jitter */

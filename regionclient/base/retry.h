@@ -23,6 +23,7 @@ typedef struct rc_retry
 	int			moves;			/* of `tries`, failures that are retried without backoff */
 	int			not_serving;	/* of `tries`, failures that may indicate a disabled table */
 	int			holes;			/* of `tries`, holes found in hbase:meta (locate.c) */
+	int			cluster_failures;	/* of `tries`, failures to reach ZooKeeper, hbase:meta or the master */
 	rc_error	first;			/* first failure since the last progress */
 	rc_error	last;
 } rc_retry;
