@@ -136,11 +136,11 @@ htable_master_hides_cells(HtableConnection *connection, int timeout, bool *hides
 
 bool
 htable_master_may(HtableConnection *connection, const char *table_name, bool write,
-				  const rc_column *columns, int ncolumns, bool *allowed, rc_error *err)
+				  const rc_column *columns, int ncolumns, int timeout, bool *allowed, rc_error *err)
 {
 	RightsQuestion q = {write, columns, ncolumns, allowed};
 
-	return htable_master_ask(connection, may, table_name, 0, &q, err) == RC_OK;
+	return htable_master_ask(connection, may, table_name, timeout, &q, err) == RC_OK;
 }
 
 rc_server_list *

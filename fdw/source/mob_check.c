@@ -5,7 +5,7 @@
  * Filters that also pass the reference cells of MOB families (filterplan.c) cost region servers up to a third more.  A
  * long enough scan therefore asks the master for the current families.  The answer may become stale: if a family is
  * later made a MOB family and flushed, its values are hidden from the rest of the scan.  So the scan asks again when it
- * ends, and fails if that has happened.
+ * ends, and fails if that has happened.  If the master has failed meanwhile, it only warns.
  *
  * Scans that write skip this optimization, because their statements cannot safely be repeated.
  */
@@ -61,18 +61,24 @@ htable_mob_check_end(const HtableScanDesc *desc)
 {
 	HtableMapping *mapping = desc->mapping;
 	rc_error	err;
-	const HtableFamilies *families = htable_families_now(desc->connection, mapping->table_name, 0, &err);
+	const HtableFamilies *families = htable_families_now(desc->connection, mapping->table_name,
+														 htable_session_connect_timeout(desc->connection), &err);
 
-	if (families == NULL)
+	if (families == NULL && err.status != RC_OPERATION_TIMEOUT)
 		htable_raise(desc->connection, mapping->table_name, &err);
+	if (families == NULL)
+		ereport(WARNING,
+				(errmsg("it is not known whether HBase table \"%s\" was altered while it was read", mapping->table_name),
+				 errdetail("The master has stopped responding. "
+						   "If it has enabled MOB for a column family during this query, rows may be missing.")));
 	for (int i = 0; i < mapping->natts + mapping->nmembers; i++)
 	{
-		const HtableFamily *family = find_family_of_column(families, mapping->columns[i]);
+		const HtableFamily *family = families != NULL ? find_family_of_column(families, mapping->columns[i]) : NULL;
 
-		if (family == NULL || !mapping->columns[i]->never_mob)
+		if (mapping->columns[i] == NULL || !mapping->columns[i]->never_mob)
 			continue;
 		mapping->columns[i]->never_mob = false;
-		if (family->is_mob)
+		if (family != NULL && family->is_mob)
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					 errmsg("HBase table \"%s\" was altered while it was read", mapping->table_name),
