@@ -107,7 +107,8 @@ wal_retention_warning(const HtableMirror *mirror, int64 age, uint64 logs)
 		return NULL;
 	return psprintf("HBase keeps its logs: a region server has changes of " INT64_FORMAT
 					" s ago still to send (log files: " UINT64_FORMAT
-					"). Check that it reaches %s:%u. In HBase's shell remove_peer '%s' frees them.",
+					"). Check that it reaches %s:%u, and that PostgreSQL reaches ZooKeeper. "
+					"In HBase's shell remove_peer '%s' frees them.",
 					age / 1000, logs, address.host, address.port, mirror->peer);
 }
 

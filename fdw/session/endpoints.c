@@ -3,7 +3,8 @@
  *		Caches for each connection which of HBase's own coprocessor endpoints a table has, and whether it accepts
  *		writes.
  *
- * HBase does not announce that an endpoint is added or removed, so cached answers expire.
+ * HBase does not announce that an endpoint is added or removed, so cached answers expire.  A call of a missing endpoint
+ * corrects its answer at once.  The table's own region servers renew them, so no other server's outage matters.
  */
 #include "session.h"
 

@@ -1,6 +1,8 @@
 /*
  * capabilities.h
  *		Records which capabilities the server of one connection is known to have or lack.
+ *
+ * They end with the connection, which every upgrade of the server closes, and never expire before.
  */
 #ifndef RC_CAPABILITIES_H
 #define RC_CAPABILITIES_H

@@ -5,6 +5,9 @@
  * Per table one array of regions in the order of their start keys, not of
  * their names: names hold commas and ids.  The regions of an array never
  * overlap; between two there may be a gap of regions not known.
+ *
+ * A location never expires, so it outlasts an outage of hbase:meta.  A failed call evicts it (rc_locate_learn), and
+ * after its server has been silent it must be confirmed (rc_server_doubt).
  * Upstream: AsyncNonMetaRegionLocator's TableCache.
  */
 #include "regions.h"

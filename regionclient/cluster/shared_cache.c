@@ -8,7 +8,7 @@
  * two records of a table overlap.  When no page is free, the least recently used one is evicted.
  *
  * Every entry is only a hint, because a server checks the region name in each call.  So needlessly evicting or
- * distrusting an entry costs only a lookup in hbase:meta.
+ * distrusting an entry costs only a lookup in hbase:meta.  Entries end for the same reasons as those of regions.c.
  */
 #include "shared_cache.h"
 

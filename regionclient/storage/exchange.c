@@ -20,7 +20,7 @@
  */
 #define MAX_BUFFERED_BODY_BYTES	((size_t) 16 * 1024 * 1024)
 
-/* How long resolved addresses are cached; the same as in Java's resolver. */
+/* How long resolved addresses are cached; as in Java's resolver.  Afterwards requests need the name server. */
 #define DNS_CACHE_MS	30000
 
 /* ----- the response ----- */

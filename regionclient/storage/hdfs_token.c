@@ -3,7 +3,8 @@
  *		Gets the delegation token by which a user's requests are authenticated, and cancels it.
  *
  * The token is fetched by a separate transfer, for which all other transfers wait.  It survives a NameNode failover,
- * and is replaced when HDFS refuses it.
+ * and is replaced when HDFS refuses it, as after its expiry.  That needs a valid ticket or a KDC; otherwise the
+ * transfers fail.
  */
 #include "storage_parts.h"
 
