@@ -322,6 +322,30 @@ test_short_lived_tickets(void)
 }
 
 static void
+test_postponed_ticket(void)
+{
+	rc_read		read = check_read(&all, 1);
+	char		text[1500];
+	char		asked[1000];
+	int			len;
+	check		c;
+
+	set_up_login_test();
+	len = snprintf(text, sizeof(text),
+				   "if [ ! -e %s ]; then while read what && [ \"$what\" != end ]; do :; done; echo first >%s\n"
+				   "echo login $(date +%%s) 9999999999; echo later hbase/127.0.0.1; echo credential 6162; echo end\n"
+				   "exit; fi\n", log_file, log_file);
+	snprintf(text + len, sizeof(text) - (size_t) len, tickets, 3600, log_file);
+	write_ticket_script(text);
+	unlink(log_file);
+	check_fresh(&c, &server, &read, 0);
+	ok(c.status == RC_OK && c.rows == 100, "a ticket for which a run had no time is no error: %s", c.err.message);
+	ok(count_ticket_program_runs(asked, sizeof(asked)) == 2 && strcmp(asked, "again hbase/127.0.0.1") == 0,
+	   "... the next run fetches it without a new login");
+	fake_stop(&server);
+}
+
+static void
 test_refused_login(void)
 {
 	rc_read		read = check_read(&all, 1);
@@ -504,6 +528,7 @@ main(void)
 	snprintf(log_file, sizeof(log_file), "/tmp/test_login.%d.log", (int) getpid());
 	test_single_login();
 	test_short_lived_tickets();
+	test_postponed_ticket();
 	test_refused_login();
 	test_shared_logins();
 	test_clock_skew();

@@ -128,6 +128,12 @@ $troubled = counted($db, 'troubled', $liar->{port});
 is($troubled->{errors}, 1, '... which is counted');
 isnt($troubled->{last_error}, undef, '... and told');
 
+# The resolver rejects a name with an empty label without asking a name server.
+$t->make_server($db, 'unresolved', bootstrap => 'a..b');
+isnt(state_of($db, "SET statement_timeout = 500; SELECT htable_list_tables('unresolved')"), '',
+	'a server whose name does not resolve fails the statement');
+like(counted($db, 'unresolved')->{last_error}, qr/a\.\.b/, '... and is listed with the reason');
+
 # ---- privileges ----
 
 $db->do('DROP ROLE IF EXISTS tap_activity_reader');
