@@ -3,7 +3,8 @@
  *		Refuses an UPDATE that would remove a row's last cell, and with it the row.
  *
  * An UPDATE may have read only some families or columns.  Rows that lose all of those cells are looked up again, in
- * batches and without values.  In mode "transaction" their changes are buffered before that, since an error undoes them.
+ * batches and without values.  In mode "transaction" their changes are buffered before that, since an error undoes
+ * them.
  */
 #include "change_common.h"
 

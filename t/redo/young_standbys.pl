@@ -48,7 +48,8 @@ messages_of($pg->db, q{UPDATE credit SET note = CASE WHEN k <= 'd' THEN 'unsent'
 my $standby;
 for my $case ([ 'at once', \&promote ], [ 'after a restart', \&disconnect, \&restart, \&promote ],
 	[ 'and then restarted', \&promote, \&restart ],
-	[ 'after a session, chmod and a restart', sub { $_[0]->session; run_shell($_[0], 'chmod u+r data/backup_label.old') },
+	[ 'after a session, chmod and a restart',
+		sub { $_[0]->session; run_shell($_[0], 'chmod u+r data/backup_label.old') },
 		\&disconnect, \&restart, \&promote ])
 {
 	my ($when, @steps) = @$case;

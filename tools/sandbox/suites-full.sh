@@ -294,9 +294,9 @@ suite_scale_out() {
 
 # The scripts that are left out count conditions, disturb them by other programs, or expect partly written COMMITs.
 suite_exclusive_writes() {
-    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 transactions concurrent_upserts bulk_loads bulk_order insert dml like_local atomic \
-        early_failures local_wal privileges lost_updates timestamps kept_values update_key shortcuts timed_upserts upserts \
-        lockmodes locks temp_space migrations merge_forms unique_keys
+    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 transactions concurrent_upserts bulk_loads bulk_order insert dml \
+        like_local atomic early_failures local_wal privileges lost_updates timestamps kept_values update_key \
+        shortcuts timed_upserts upserts lockmodes locks temp_space migrations merge_forms unique_keys
     HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 combinations unanswered
 }
 

@@ -36,7 +36,8 @@ suite_secured_sql_tls() {
 suite_secured_scripts() {
     suite_secured_preload
     suite_make build-unit/secure_check
-    tests_queue 1 secure/false_responses secure/rights secure/index_rights secure/security secure/mirror secure/bulk_rights
+    tests_queue 1 secure/false_responses secure/rights secure/index_rights secure/security secure/mirror \
+        secure/bulk_rights
 }
 
 suite_secured_ledger() {
