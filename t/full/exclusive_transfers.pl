@@ -309,6 +309,10 @@ for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
 	resumes();
 	$cluster->while_stopped('rs2', sub { $cluster->while_stopped('rs1', sub { unlink "$dir/go"; $fail->() }) });
 	$cluster->start_part('rs1') if $name =~ /death/;
+
+	# A base backup can outlast the region servers' ZooKeeper sessions, and the outage then lasts until they are back.
+	eventually(sub { $cluster->revive; eval { $t->htool(map { "count\t" . $t->table($_) } @sides) } }, 300)
+		if $name =~ /during the outage/;
 	my $began = now_ms();
 	eventually(sub { !observe('postgres', 'SELECT pid ' . appending()) });
 	$pg->session('postgres');
