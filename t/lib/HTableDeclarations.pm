@@ -18,14 +18,14 @@ use Exporter 'import';
 use HTableUtils qw(chance pick);
 use List::Util qw(shuffle);
 
-our @EXPORT_OK = qw(random_declaration store_randomly random_cell values_of literal_of column_definition
-	create_foreign create_parent create_twin);
+our @EXPORT_OK = qw(random_declaration store_randomly store_key_part store_cell random_cell values_of literal_of
+	column_definition create_foreign create_parent create_twin restrict_to_release);
 
 # The type "small" needs this statement.
 use constant CREATE_DOMAIN => 'CREATE DOMAIN public.small AS int CHECK (VALUE < 10)';
 
-# The families that declarations use.  Only b keeps fewer versions than a test writes.
-use constant FAMILIES => { a => 1000, b => 1, c => 100, d => 1 };
+# The families that declarations use.  Only b keeps fewer versions than a test writes.  Only large tables have e.
+use constant FAMILIES => { a => 1000, b => 1, c => 100, d => 1, e => 1 };
 
 my @everywhere = qw(text postgres);
 my @sorted = ('ordered', 'ordered order=desc', 'phoenix', 'phoenix order=desc');
@@ -78,6 +78,15 @@ my %types = (
 	map => { values => [ q('{"m_p": "1"}'), q('{"m_q": "", "m_r": "x"}'), q('{"m_p": "2", "m_q": "y"}') ] },
 );
 
+# Makes later declarations omit the ways that this release of the extension lacks.
+sub restrict_to_release
+{
+	my ($version) = @_;
+	my $ways = $types{timestamptz}{ways};
+	@$ways = grep { !/epoch_(?:micro|nano)/ } @$ways if $version =~ /^1\.[0-6]$/;
+	return;
+}
+
 sub _type_names { return grep { $types{$_}{ways} } sort keys %types }
 
 sub _sql_type { my ($column) = @_; return $column->{type} eq 'map' ? 'jsonb' : $column->{type} }
@@ -115,7 +124,7 @@ sub _choose_way
 	return $way =~ /^(?:\+|text$)/;
 }
 
-sub _store_key_part
+sub store_key_part
 {
 	my ($column, $is_last) = @_;
 	my $varies = _choose_way($column);
@@ -139,6 +148,15 @@ sub _store_key_part
 	return;
 }
 
+sub store_cell
+{
+	my ($column, @families) = @_;
+	my $family = $column->{family} //= pick(@families);
+	_choose_way($column) if $column->{type} ne 'map';
+	$column->{options}{column} = $column->{type} eq 'map' ? "$family:m_*" : "$family:$column->{name}";
+	return $column;
+}
+
 # Chooses how the given columns are stored, and returns a declaration in shape "row".  Those with `is_key` form the row
 # key; a column's `ways` replace those of its type.  Options: `families` lists those that cells may use, and `is_salted`
 # demands a salt.
@@ -148,13 +166,8 @@ sub store_randomly
 	my @key = grep { $_->{is_key} } @$columns;
 	my @families = @{ $wanted{families} // pick(['a'], [qw(a b)], [qw(a b c)]) };
 	$key[0]{is_whole_key} = 1 if @key == 1;
-	_store_key_part($_, $_ == $key[-1]) for @key;
-	for my $column (grep { !$_->{is_key} && !$_->{options} } @$columns)
-	{
-		my $family = $column->{family} //= pick(@families);
-		_choose_way($column) if $column->{type} ne 'map';
-		$column->{options}{column} = $column->{type} eq 'map' ? "$family:m_*" : "$family:$column->{name}";
-	}
+	store_key_part($_, $_ == $key[-1]) for @key;
+	store_cell($_, @families) for grep { !$_->{is_key} && !$_->{options} } @$columns;
 	my $salt = [ salt_buckets => pick(3, 9, $wanted{is_salted} ? () : 1) ];
 	my %options = (family => 'a', @{ $wanted{is_salted} ? $salt : pick([], [], $salt, [ key_prefix => 'u#' ]) });
 	return { columns => $columns, key => \@key, options => \%options, shape => 'row' };

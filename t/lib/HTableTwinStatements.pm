@@ -2,6 +2,7 @@
 #
 # No result depends on the order in which rows are read.  A write that can fail has only one row, since mode "through"
 # keeps the rows before it.  Explicit timestamps come from the declaration's `clock`, which only advances.
+# A table of HTableLargeTables, which has `rows`, also gets statements on batches of rows.
 package HTableTwinStatements;
 
 use strict;
@@ -9,10 +10,14 @@ use warnings;
 
 use Exporter 'import';
 use HTableDeclarations qw(literal_of values_of);
+use HTableLargeTables qw(loaded_key random_batch select_rows serial_value);
 use HTableUtils qw(chance pick);
 use List::Util qw(shuffle uniq);
 
-our @EXPORT_OK = qw(names cells random_predicate random_query random_write load_statements);
+our @EXPORT_OK = qw(names cells random_predicate random_query random_write load_statements column_sweep);
+
+# The rows that a statement may lock or update.
+use constant MAX_LOCKED_ROWS => 300;
 
 sub names { my @columns = @_; return join ', ', map { $_->{name} } @columns }
 
@@ -63,6 +68,25 @@ sub _test_of_key
 		grep { !$_->{generated} } @{ $d->{key} }[ 0 .. $count - 1 ];
 }
 
+# Returns a predicate for a batch of a large table's rows: a range, a list of keys, or a semi-join.
+sub _test_of_batch
+{
+	my ($d) = @_;
+	my ($first, $last) = random_batch($d);
+	my ($serial, @key) = ($d->{serial}, grep { !$_->{generated} } @{ $d->{key} });
+	return pick("$serial->{name} BETWEEN " . join(' AND ', map { serial_value($d, $_) } $first, $last),
+		"$serial->{name} = ANY (ARRAY(" . select_rows($d, [$serial], $first, $last) . '))',
+		'(' . names(@key) . ') IN (' . select_rows($d, \@key, $first, $last) . ')');
+}
+
+# Restricts a predicate to a batch if it could pass too many rows.  Locking or changing them would take seconds.
+sub _bounded
+{
+	my ($d, $where, $max_rows) = @_;
+	return $where if ($d->{rows} // 0) <= $max_rows || $where =~ /^(?!.* OR ).*\b$d->{serial}{name}\)? (?:IN|=)/;
+	return "$where AND " . _test_of_batch($d);
+}
+
 # Returns a predicate that mixes key parts, cells and members of maps.
 sub random_predicate
 {
@@ -70,6 +94,7 @@ sub random_predicate
 	my @columns = map { $_->{type} eq 'map' ? ($_) x 3 : $_ } grep { !$_->{is_unsearchable} } @{ $d->{columns} };
 	my $parts = @{ $d->{key} };
 	my @tests = chance($share_by_key // 0.3) ? _test_of_key($d, chance(0.7) ? $parts : int rand $parts) : ();
+	@tests = (_test_of_key($d, pick(0, $parts - 1)), _test_of_batch($d)) if $d->{rows} && $parts && chance(0.15);
 	push @tests, map { _test_of($d, pick(@columns)) } 1 .. (@columns ? pick(0, 1, 1, 1, 2) : 0);
 	push @tests, '(' . join(' OR ', map { _test_of($d, pick(@columns)) } 1, 2) . ')' if @columns && chance(0.1);
 	return join(' AND ', @tests) || 'true';
@@ -120,6 +145,7 @@ sub _aggregates
 		@key ? "SELECT $extremes $from GROUP BY " . names(@key[ 0 .. rand @key ]) : ();
 }
 
+# A self-join can take quadratic time, so a large table joins only a batch.
 sub _joins
 {
 	my ($d, $where) = @_;
@@ -128,12 +154,25 @@ sub _joins
 	my $values = '(VALUES ' . join(', ', map { '(' . _value($d, $column) . ')' } 1 .. 3) . ') AS outer_row (x)';
 	return "SELECT x, $list FROM $values " . pick('', 'LEFT') . " JOIN t ON $c = x AND $where",
 		"SELECT x, (SELECT count(*) FROM t WHERE $c " . pick('=', '>') . " x AND $where) FROM $values",
-		"SELECT $list FROM t WHERE $c IN (SELECT $c FROM t WHERE $where)";
+		"SELECT $list FROM t WHERE $c IN (SELECT $c FROM t WHERE $where)"
+		. ($d->{rows} && @{ $d->{key} } ? ' AND ' . _test_of_batch($d) : '');
+}
+
+# Returns a query for the first or last rows of a key prefix, which may have to pass a filter.
+sub _page
+{
+	my ($d) = @_;
+	my $parts = pick(0, ($#{ $d->{key} }) x 2);
+	my @cells = cells($d);
+	my @tests = (_test_of_key($d, $parts, 1), @cells && chance(0.6) ? _test_of($d, pick(@cells)) : ());
+	return 'SELECT ' . names(_some(_shown($d))) . ' FROM t WHERE ' . (join(' AND ', @tests) || 'true')
+		. ' ORDER BY ' . _order($d, $parts) . ' LIMIT ' . pick(1, 10, 50);
 }
 
 sub random_query
 {
 	my ($d) = @_;
+	return _page($d) if $d->{rows} && $d->{shape} eq 'row' && @{ $d->{key} } && chance(0.15);
 	my $where = random_predicate($d);
 	my $from = "FROM t WHERE $where";
 	my @shown = _shown($d) or return "SELECT count(*) $from";
@@ -141,7 +180,8 @@ sub random_query
 		map {"$_->{name}->>'m_p'"} grep { $_->{type} eq 'map' } @shown);
 	my $may_lock = $d->{options}{write_mode} eq 'transaction' && $d->{shape} eq 'row' && @{ $d->{key} };
 	return pick(map({"SELECT $_ $from"} @lists), _query_in_order($d, $from), _aggregates($d, $from), _joins($d, $where),
-		$may_lock ? 'SELECT ' . pick(@lists) . " $from FOR " . pick('UPDATE', 'SHARE', 'UPDATE SKIP LOCKED') : ());
+		$may_lock ? 'SELECT ' . pick(@lists) . ' FROM t WHERE ' . _bounded($d, $where, MAX_LOCKED_ROWS)
+			. ' FOR ' . pick('UPDATE', 'SHARE', 'UPDATE SKIP LOCKED') : ());
 }
 
 # ---- writes ----
@@ -170,10 +210,27 @@ sub _insert_of
 		. join ', ', map { '(' . join(', ', @$_{@names}) . ')' } @rows;
 }
 
+sub _insert_of_series
+{
+	my ($d, $columns, @range) = @_;
+	return 'INSERT INTO t (' . names(@$columns) . ') ' . select_rows($d, $columns, @range);
+}
+
+sub _load_large_table
+{
+	my ($d) = @_;
+	my @statements = map { [ _insert_of_series($d, [ _assignable($d) ], 1, $d->{rows}, $_) ] }
+		$d->{shape} eq 'row' ? 0 : 1 .. 3;
+	$d->{written} = [ map { loaded_key($d, 1 + int rand $d->{rows}) } 1 .. 100 ];
+	$d->{clock} += 10 * $d->{rows};
+	return @statements;
+}
+
 # Returns the statements that load the table, each in an array.  Shape "versions" gets three versions of each row.
 sub load_statements
 {
 	my ($d) = @_;
+	return _load_large_table($d) if $d->{rows};
 	my @rows = _distinct_rows($d, pick(3, 12, 25));
 	return [ _insert_of([ _assignable($d) ], @rows) ] if $d->{shape} eq 'row';
 	my @statements;
@@ -207,9 +264,16 @@ sub _insert
 	my @columns = grep { $_->{needed} || $is_upsert || chance(0.8) } _assignable($d);
 	my $returning = _returning($d, @columns);
 	my $insert = _insert_of(\@columns, _distinct_rows($d, pick(1, 3)));
+	if ($d->{rows} && chance(0.5))
+	{
+		my ($first, $last) = random_batch($d);
+		$insert = _insert_of_series($d, \@columns, $first, $last);
+		$d->{clock} += 10 * ($last - $first + 1);
+	}
 	return $insert . $returning if $d->{shape} ne 'row';
 	my @set = map {"$_->{name} = excluded.$_->{name}"} grep { !$_->{is_key} } @columns;
 	@set = () if "@set" eq 'at = excluded.at';
+	@set = pick(@set) if $d->{rows} && !$is_upsert && !grep({/^at /} @set) && @set && chance(0.5);
 	my $conflict = ' ON CONFLICT (' . names(@{ $d->{key} }) . ') DO ';
 	my $upsert = $insert . $conflict . (@set ? 'UPDATE SET ' . join(', ', @set) : 'NOTHING');
 	return ($insert, @set ? $upsert : $insert . $conflict . "UPDATE SET $columns[0]{name} = t.$columns[0]{name}")
@@ -244,7 +308,8 @@ sub _update
 	my ($clock) = grep { $_->{is_clock} } @{ $d->{columns} };
 	my @cells = shuffle grep { !$_->{is_key} && !$_->{is_clock} } _assignable($d);
 	my $where = _join_and_where($d, 'FROM');
-	my $returning = _returning($d, grep { !$_->{is_read_only} && !($_->{is_clock} && $where =~ /FROM/) } _shown($d));
+	my $may_join = $where =~ /FROM/ || $d->{rows};
+	my $returning = _returning($d, grep { !$_->{is_read_only} && !($_->{is_clock} && $may_join) } _shown($d));
 	return if $d->{shape} ne 'row';
 	if ($d->{options}{write_mode} eq 'transaction' && !$clock && chance(0.1))
 	{
@@ -255,14 +320,39 @@ sub _update
 	return unless @cells;
 	splice @cells, pick(1, 1, 1, 2, 3);
 	my @set = ((map { "$_->{name} = " . _new_value($d, $_) } @cells), $clock ? 'at = ' . ($d->{clock} += 10) : ());
-	return 'UPDATE t SET ' . join(', ', @set) . $where . random_predicate($d, 0.7) . $returning;
+	return 'UPDATE t SET ' . join(', ', @set) . $where . _bounded($d, random_predicate($d, 0.7), MAX_LOCKED_ROWS)
+		. $returning;
 }
 
-# Deleting a column's newest version would reveal a surplus one, so the newest stays there.
+# Returns statements that fill a column in a batch of rows, read it, and clear or change it.
+sub _life_of_column
+{
+	my ($d, $column) = @_;
+	my ($c, $value, $batch) = ($column->{name}, literal_of($column, 0), _test_of_batch($d));
+	my $last = !$column->{needed} && _rows_keep_a_cell($d) ? 'NULL' : _new_value($d, $column);
+	my $where = $batch . pick('', " AND $c = $value", " AND $c IS NOT NULL");
+	my @times = map { (grep { $_->{is_clock} } @{ $d->{columns} }) ? ', at = ' . ($d->{clock} += 10) : '' } 1, 2;
+	return "UPDATE t SET $c = $value$times[0] WHERE $batch", "SELECT $c FROM t WHERE $where",
+		"UPDATE t SET $c = $last$times[1] WHERE $where";
+}
+
+# Returns such statements for one column of each family of a large table.  What a statement must read depends on the
+# other columns of the family, and independent random statements would miss most families.
+sub column_sweep
+{
+	my ($d) = @_;
+	return if !$d->{rows} || $d->{shape} ne 'row' || !@{ $d->{key} };
+	my %of_family = map { $_->{options}{column} =~ /^(\w+):/ ? ($1 => $_) : () }
+		shuffle grep { !$_->{is_wide} } _assignable($d);
+	return map { _life_of_column($d, $of_family{$_}) } sort keys %of_family;
+}
+
+# Deleting a column's newest version would reveal a surplus one, so the newest stays there.  A large table must remain
+# large.
 sub _delete
 {
 	my ($d) = @_;
-	return 'DELETE FROM t' . _join_and_where($d, 'USING') . random_predicate($d, 0.9)
+	return 'DELETE FROM t' . _join_and_where($d, 'USING') . _bounded($d, random_predicate($d, 0.9), 0)
 		. ($d->{has_surplus} ? ' AND at % 10 < 3' : '') . _returning($d, _shown($d));
 }
 
