@@ -1,5 +1,5 @@
 # releases.sh - the earlier releases, and their builds from the git history
-# for t/full/mixed_releases.pl and bench/last-release.
+# for t/full/mixed_releases.pl, t/full/costs.pl and bench/last-release.
 #
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
@@ -72,4 +72,22 @@ suite_mixed_releases() (
         export "HTABLE_RELEASE_${version/./_}=$(release_dir "${release#*:}")"
     done
     tests_queue 1 full/mixed_releases
+)
+
+# Runs full/costs, and passes it the builds of HTABLE_PREVIOUS_RELEASE and, if that is set, of HTABLE_NEW_RELEASE.
+suite_costs() (
+    begin=$SECONDS
+    export HTABLE_PREVIOUS_RELEASE=${HTABLE_PREVIOUS_RELEASE:-$(release_last)}
+    for version in "$HTABLE_PREVIOUS_RELEASE" ${HTABLE_NEW_RELEASE:+"$HTABLE_NEW_RELEASE"}; do
+        if ! commit=$(release_commit "$version") || ! (release_ensure "$commit"); then
+            test_left full/costs 0 1 $((SECONDS - begin))
+            return
+        fi
+        export "HTABLE_RELEASE_${version/./_}=$(release_dir "$commit")"
+    done
+    if [ -z "${HTABLE_HTOOL_PORT:-}" ]; then
+        trap htool_serve_end EXIT
+        htool_serve
+    fi
+    tests_queue 1 full/costs
 )

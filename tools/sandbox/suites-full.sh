@@ -32,6 +32,7 @@ scripts_waiting  servers,tools,htool  groups waiting and serial of t/schedule
 scripts_long     servers,tools,htool  group long of t/schedule
 scripts_alone    servers,tools,htool  groups alone and alone_long of t/schedule
 previous_release servers,tools        the last release's SQL tests and scripts, against today's library
+costs            servers              RPCs, examined rows and bytes of random statements, against the last release
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
@@ -67,7 +68,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|mixed_releases|costs|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -139,6 +140,7 @@ full_set_up() {
 suites_open_full() {
     . "$ROOT/tools/sandbox/previous.sh"
     suite_part previous_release suite_previous_release      # alone: its scripts want answers in time
+    suite_part costs suite_costs                            # alone: planning waits only briefly for HBase
     suite_part exclusive_writes suite_exclusive_writes
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
@@ -188,7 +190,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/orm_indexes|full/orm_keys|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/orm_indexes|full/orm_keys|full/mixed_releases|full/costs|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
