@@ -283,9 +283,13 @@ my @failures = (
 	[ 'a failover', \&fail_over ],
 	[ "a region server's death", sub { $cluster->kill_part('rs1') } ],
 	[ 'a failover to a standby made during the outage', sub {
+		my $began = now_ms();
 		$standby = synchronous_standby();
 		$pg->run('CREATE TABLE streamed (); DROP TABLE streamed');
 		fail_over(rand() < 0.5);
+
+		# After a long stall the servers may have lost their ZooKeeper sessions, and would abort at an unknown time.
+		$cluster->kill_part($_) for now_ms() - $began > 3500 ? qw(rs1 rs2) : ();
 	} ]);
 my ($longest, $with_entries) = (0, 0);
 @writers = map { my $database = $databases[ $_ % 2 ]; $workers->start("appender$_", sub { append($database) }) } 1 .. 6;
@@ -309,10 +313,11 @@ for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
 	resumes();
 	$cluster->while_stopped('rs2', sub { $cluster->while_stopped('rs1', sub { unlink "$dir/go"; $fail->() }) });
 	$cluster->start_part('rs1') if $name =~ /death/;
-
-	# A base backup can outlast the region servers' ZooKeeper sessions, and the outage then lasts until they are back.
-	eventually(sub { $cluster->revive; eval { $t->htool(map { "count\t" . $t->table($_) } @sides) } }, 300)
-		if $name =~ /during the outage/;
+	if ($name =~ /during the outage/)
+	{
+		$cluster->revive;
+		$t->htool(map { "count\t" . $t->table($_) } @sides);
+	}
 	my $began = now_ms();
 	eventually(sub { !observe('postgres', 'SELECT pid ' . appending()) });
 	$pg->session('postgres');
