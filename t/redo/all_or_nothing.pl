@@ -258,7 +258,7 @@ is(state_of($pg->session, "SET LOCAL ROLE backup; SET LOCAL search_path = tools;
 	'... also after the extension has moved');
 $pg->run('ALTER EXTENSION htable_fdw SET SCHEMA public', 'ALTER DATABASE app RESET session_preload_libraries');
 $pg->run('REVOKE EXECUTE ON FUNCTION htable_fdw_version FROM PUBLIC');
-is(state_of($pg->session, q{SET ROLE clerk; INSERT INTO debit VALUES ('p1'), ('p2')}), '',
+is(state_of($pg->session, q{SET ROLE reader; INSERT INTO debit VALUES ('p1'), ('p2')}), '',
 	'COMMIT needs no privilege for the function that loads it');
 $pg->run('GRANT EXECUTE ON FUNCTION htable_fdw_version TO PUBLIC');
 ok($pg->shell('PGOPTIONS= pg_dump -U backup app >/dev/null'), 'a backup role can run pg_dump');
