@@ -61,9 +61,11 @@ htable_mob_check_end(const HtableScanDesc *desc)
 {
 	HtableMapping *mapping = desc->mapping;
 	rc_error	err;
-	const HtableFamilies *families = htable_families_now(desc->connection, mapping->table_name,
-														 htable_session_connect_timeout(desc->connection), &err);
+	const HtableFamilies *families;
 
+	htable_families_forget_failure(desc->connection, mapping->table_name);
+	families = htable_families_now(desc->connection, mapping->table_name,
+								   htable_session_connect_timeout(desc->connection), &err);
 	if (families == NULL && err.status != RC_OPERATION_TIMEOUT)
 		htable_raise(desc->connection, mapping->table_name, &err);
 	if (families == NULL)
