@@ -30,7 +30,14 @@ arena_realloc(void *ctx, void *ptr, size_t size)
 	return arena_alloc(ctx, size);
 }
 
-const rc_host arena = {.alloc = arena_alloc,.realloc = arena_realloc};
+static void
+arena_free(void *ctx, void *ptr)
+{
+	(void) ctx;
+	(void) ptr;
+}
+
+const rc_host arena = {.alloc = arena_alloc,.realloc = arena_realloc,.free = arena_free};
 
 void
 arena_reset(void)
