@@ -18,7 +18,7 @@
 /* Rows with fewer cells pass that filter quickly. */
 #define MIN_CELLS_OF_SLOW_FILTER	16
 
-/* A statement with fewer rows says too little about the others. */
+/* A session must have seen this many rows with small cells in succession, since one may be unusual. */
 #define MIN_ROWS_TO_JUDGE_CELLS		8
 
 /* Slots of each hint.  It is prime, since the OIDs of tables are often equally spaced. */
@@ -70,16 +70,19 @@ htable_set_row_hint(Oid relid, HtableRowHint hint, bool value)
 void
 htable_note_size_of_cells(Oid relid, const rc_scanner_stats *stats, bool is_sample)
 {
+	static uint64 rows_with_small_cells[NUM_SLOTS];
+	uint64	   *seen = &rows_with_small_cells[relid % NUM_SLOTS];
 	double		least_bytes = (double) stats->cells * MIN_BYTES_OF_STRIPPED_VALUE;
-
-	if (stats->rows < (is_sample ? 1 : MIN_ROWS_TO_JUDGE_CELLS))
-		return;
 	/* A cell's key takes up to as many bytes again. */
-	if (stats->bytes > 2 * least_bytes && stats->bytes > stats->rows * HTABLE_MIN_BYTES_OF_LARGE_VALUES)
-		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, false);
-	else if (stats->cells > stats->rows * MIN_CELLS_OF_SLOW_FILTER &&
-			 (is_sample || (double) stats->rows * get_relation_data_width(relid, NULL) < least_bytes))
-		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, true);
+	bool		are_large = stats->bytes > Max(2 * least_bytes, stats->rows * HTABLE_MIN_BYTES_OF_LARGE_VALUES);
+	bool		are_small = !are_large && stats->cells > stats->rows * MIN_CELLS_OF_SLOW_FILTER &&
+		(is_sample || (double) stats->rows * get_relation_data_width(relid, NULL) < least_bytes);
+
+	if (stats->rows == 0)
+		return;
+	*seen = are_small ? *seen + stats->rows : 0;
+	if (are_large || *seen >= (is_sample ? 1 : MIN_ROWS_TO_JUDGE_CELLS))
+		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, are_small);
 }
 
 bool
@@ -94,14 +97,20 @@ htable_has_small_cells(const HtableMapping *mapping, rc_net_families families)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
-		if (column == NULL || (families.n > 0 && !rc_netrow_has_family(&families, column->family)))
+		if (column == NULL)
 			continue;
-		if (column->kind == HTABLE_COLUMN_MAP)
+		if (families.n > 0 && !rc_netrow_has_family(&families, column->family))
+		{
+			/* The many cells may belong to a map that is not read. */
+			if (column->kind == HTABLE_COLUMN_MAP)
+				return false;
+		}
+		else if (column->kind == HTABLE_COLUMN_MAP)
 			map_bytes = Max(map_bytes, get_attavgwidth(mapping->relid, i + 1));
 		else
 			largest_value = Max(largest_value, get_attavgwidth(mapping->relid, i + 1));
 	}
-	/* The hint may come from unusual rows or another family, so a large column outweighs it. */
+	/* The hint may come from unusual rows, so a large column outweighs it. */
 	return largest_value < Max(map_bytes, HTABLE_MIN_BYTES_OF_LARGE_VALUES);
 }
 

@@ -142,6 +142,12 @@ for my $sql ('UPDATE maps SET n = n * 2',
 $db->do($_) for sprintf("INSERT INTO maps VALUES ('a', 1, $members)", 1, 300),
 	q{DELETE FROM maps WHERE k = 'a' AND n = 1};
 is(strips(), 1, '... but not from one unusual row');
+fill_maps(1, 300);
+$db->do("UPDATE maps SET n = n * 2 WHERE k = '$_'") for 1 .. 10;
+is(strips(), 0, 'the rows of several statements add up');
+fill_maps(2000, 5);
+$db->do(q{UPDATE maps SET n = n * 2 WHERE k = '1'});
+is(strips(), 1, '... and one row with large values ends the hint');
 
 # ---- another program changes the row before COMMIT ----
 
