@@ -89,7 +89,6 @@ $restored->start;
 promote($restored);
 $standby = $restored->sibling("$backup $restored->{home} -R", %settings);
 is(inherited($restored), '1 of 1', 'a standby that has never reached its primary is a copy');
-$restored->run('TABLE debit');
 stream($standby, $restored);
 promote($standby);
 is(inherited($standby), '1 of 1', '... and its own standby leaves the decision to the operator, too');
