@@ -17,6 +17,9 @@
 #include "regionclient/cluster/client.h"
 #include "regionclient/wire/tablename.h"
 
+/* TCP may delay the acknowledgment of a request that has arrived by this long. */
+#define MAX_ACK_DELAY_MS	200
+
 /* What was asked for. */
 typedef struct removal
 {
@@ -244,6 +247,14 @@ step(rc_admin *admin, const removal *what, rc_error *err)
 static void
 abandon(rc_admin *admin)
 {
+	/* A DisableTable that is stuck on this host is discarded.  One that may have arrived needs its EnableTable. */
+	if (admin->phase == ADMIN_DISABLE && admin->call != NULL)
+	{
+		if (rc_client_now(admin->client) - admin->call->sent < MAX_ACK_DELAY_MS)
+			rc_call_let_arrive(admin->call);
+		rc_call_abandon(admin->call, NULL);
+		admin->call = NULL;
+	}
 	if (admin->phase == ADMIN_DISABLE || admin->phase == ADMIN_DISABLING || admin->phase == ADMIN_ENABLE ||
 		(admin->phase == ADMIN_REMOVE && admin->enabled && (admin->call == NULL || admin->asks_version)))
 		enable_unheard(admin);

@@ -108,6 +108,9 @@ extern void rc_call_free(rc_call *call);
 /* Gives up ownership of a call, which may be NULL or completed.  `orphan`, if not NULL, handles a later response. */
 extern void rc_call_abandon(rc_call *call, void (*orphan) (rc_link *link, rc_call *call));
 
+/* Undoes rc_request.once, so that abandoning the call keeps its connection. */
+extern void rc_call_let_arrive(rc_call *call);
+
 /* Closes a connection, and fails all its calls with this error. */
 extern void rc_link_fail(rc_link *link, const rc_error *err);
 

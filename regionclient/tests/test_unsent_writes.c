@@ -4,6 +4,7 @@
  *
  * The server has a small receive buffer and reads late, so most of a request waits in the client's socket.
  */
+#include <linux/filter.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -12,6 +13,7 @@
 
 #include "regionclient/cluster/client.h"
 #include "regionclient/link/link_parts.h"
+#include "regionclient/manage.h"
 #include "scan_check.h"
 
 #define REQUEST_BYTES	16384
@@ -123,6 +125,59 @@ test_close_after_answered_write(void)
 	ok(read(server.conns[0].fd, &byte, 1) == 0, "after a write's response, the connection closes without a reset");
 }
 
+static const char *last_answered_method;
+static rc_host plain_host;
+
+/* Drops all packets of the connection after the response to last_answered_method. */
+static bool
+cut_after_response(fake_server *master, fake_request *request)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET, 0);
+
+	if (strcmp(request->method, last_answered_method) != 0)
+		return false;
+	fake_serve(master, request);
+	setsockopt(request->conn->fd, SOL_SOCKET, SO_ATTACH_FILTER, &(struct sock_fprog) {1, &drop},
+			   sizeof(struct sock_fprog));
+	master->step = 1;
+	return true;
+}
+
+static rc_status
+cancel_call_after_cut(void *ctx, int fd, int64_t until, rc_wait_kind kind)
+{
+	if (server.step == 1 && kind == RC_WAIT_MASTER && poll(&(struct pollfd) {.fd = fd,.events = POLLIN}, 1, 50) == 0)
+		return RC_INTERRUPTED;
+	return plain_host.wait(ctx, fd, until, kind);
+}
+
+/* Cancels a truncation `delay` ms after it has sent the call that follows `method`. */
+static bool
+truncation_keeps_connection(const char *method, int delay)
+{
+	rc_client  *client;
+	rc_admin   *admin;
+	rc_stage	stage;
+	rc_error	err;
+	bool		is_open;
+
+	fake_start(&server, 10, 1);
+	last_answered_method = method;
+	plain_host = server.host;
+	server.host.wait = cancel_call_after_cut;
+	server.hook = cut_after_response;
+	client = check_open(&server);
+	rc_admin_open(client, 0, &admin, &err);
+	if (rc_admin_truncate_table(admin, rc_bytes_cstr("t"), true, &stage, &err) != RC_INTERRUPTED)
+		bail_out("the truncation was not canceled");
+	server.clock += delay;
+	rc_admin_close(admin);
+	is_open = rc_link_find(client, "127.0.0.1", (uint16_t) server.port, "MasterService") != NULL;
+	rc_client_close(client);
+	fake_stop(&server);
+	return is_open;
+}
+
 int
 main(void)
 {
@@ -135,5 +190,9 @@ main(void)
 	ok(!arrives_after_giving_up(true, END_BY_KILL), "the write of a killed process does not arrive");
 	test_close_after_answered_write();
 	fake_stop(&server);
+	ok(!truncation_keeps_connection("GetTableState", 1000), "a canceled DisableTable that is stuck is discarded");
+	ok(truncation_keeps_connection("GetTableState", 0), "... but one that may have arrived is followed by EnableTable");
+	ok(truncation_keeps_connection("DisableTable", 1000), "a cancel after DisableTable lets EnableTable arrive");
+	ok(truncation_keeps_connection("getProcedureResult", 1000), "... or the truncation, which enables the table, too");
 	return tap_done();
 }
