@@ -21,6 +21,9 @@
 /* A session must have seen this many rows with small cells in succession, since one may be unusual. */
 #define MIN_ROWS_TO_JUDGE_CELLS		8
 
+/* A map of small cells is at least this part of a row whose cells are small on average. */
+#define MIN_SHARE_OF_SMALL_CELLS	0.05
+
 /* Slots of each hint.  It is prime, since the OIDs of tables are often equally spaced. */
 #define NUM_SLOTS	509
 
@@ -70,8 +73,13 @@ htable_set_row_hint(Oid relid, HtableRowHint hint, bool value)
 void
 htable_note_size_of_cells(Oid relid, const rc_scanner_stats *stats, bool is_sample)
 {
-	static uint64 rows_with_small_cells[NUM_SLOTS];
-	uint64	   *seen = &rows_with_small_cells[relid % NUM_SLOTS];
+	static struct
+	{
+		uint64		rows;		/* Successive rows that seemed to have small cells. */
+		int			mistakes;	/* How often their values then proved to be large. */
+	}			evidence[NUM_SLOTS];
+	uint64	   *seen = &evidence[relid % NUM_SLOTS].rows;
+	int		   *mistakes = &evidence[relid % NUM_SLOTS].mistakes;
 	double		least_bytes = (double) stats->cells * MIN_BYTES_OF_STRIPPED_VALUE;
 	/* A cell's key takes up to as many bytes again. */
 	bool		are_large = stats->bytes > Max(2 * least_bytes, stats->rows * HTABLE_MIN_BYTES_OF_LARGE_VALUES);
@@ -80,15 +88,21 @@ htable_note_size_of_cells(Oid relid, const rc_scanner_stats *stats, bool is_samp
 
 	if (stats->rows == 0)
 		return;
+	*mistakes = is_sample ? 0 : *mistakes + (are_large && htable_has_row_hint(relid, HTABLE_HINT_SMALL_CELLS));
 	*seen = are_small ? *seen + stats->rows : 0;
-	if (are_large || *seen >= (is_sample ? 1 : MIN_ROWS_TO_JUDGE_CELLS))
+	/* Rows that are larger than the statistics say would otherwise turn the hint on and off forever. */
+	if (are_large || *seen >= (is_sample ? 1 : (uint64) MIN_ROWS_TO_JUDGE_CELLS << Min(2 * *mistakes, 32)))
+	{
 		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, are_small);
+		*seen = 0;
+	}
 }
 
 bool
 htable_has_small_cells(const HtableMapping *mapping, rc_net_families families)
 {
 	int			map_bytes = 0;
+	int			unread_map_bytes = 0;
 	int			largest_value = 0;
 
 	if (!htable_has_row_hint(mapping->relid, HTABLE_HINT_SMALL_CELLS))
@@ -96,22 +110,16 @@ htable_has_small_cells(const HtableMapping *mapping, rc_net_families families)
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
+		bool		is_read = column != NULL && (families.n == 0 || rc_netrow_has_family(&families, column->family));
 
-		if (column == NULL)
-			continue;
-		if (families.n > 0 && !rc_netrow_has_family(&families, column->family))
-		{
-			/* The many cells may belong to a map that is not read. */
-			if (column->kind == HTABLE_COLUMN_MAP)
-				return false;
-		}
-		else if (column->kind == HTABLE_COLUMN_MAP)
-			map_bytes = Max(map_bytes, get_attavgwidth(mapping->relid, i + 1));
-		else
+		if (column != NULL && column->kind == HTABLE_COLUMN_MAP)
+			*(is_read ? &map_bytes : &unread_map_bytes) += get_attavgwidth(mapping->relid, i + 1);
+		else if (is_read)
 			largest_value = Max(largest_value, get_attavgwidth(mapping->relid, i + 1));
 	}
-	/* The hint may come from unusual rows, so a large column outweighs it. */
-	return largest_value < Max(map_bytes, HTABLE_MIN_BYTES_OF_LARGE_VALUES);
+	/* The hint may come from a map that is not read, or from unusual rows, which a large column outweighs. */
+	return unread_map_bytes <= map_bytes * MIN_SHARE_OF_SMALL_CELLS &&
+		largest_value < Max(map_bytes, HTABLE_MIN_BYTES_OF_LARGE_VALUES);
 }
 
 void

@@ -138,16 +138,21 @@ for my $sql ('UPDATE maps SET n = n * 2',
 {
 	is(join('', map { fill_maps(@$_); $db->do($sql); strips() } [ 1, 300 ], [ 2000, 5 ]), '01',
 		"the size of the cells is learned without ANALYZE: $sql");
+	$db->do('ANALYZE maps');
 }
 $db->do($_) for sprintf("INSERT INTO maps VALUES ('a', 1, $members)", 1, 300),
 	q{DELETE FROM maps WHERE k = 'a' AND n = 1};
 is(strips(), 1, '... but not from one unusual row');
 fill_maps(1, 300);
-$db->do("UPDATE maps SET n = n * 2 WHERE k = '$_'") for 1 .. 10;
+sub upsert { return $db->do("INSERT INTO maps VALUES ($_[0], 1) ON CONFLICT (k) DO UPDATE SET n = maps.n + 1") }
+upsert($_) for 1 .. 10;
 is(strips(), 0, 'the rows of several statements add up');
 fill_maps(2000, 5);
-$db->do(q{UPDATE maps SET n = n * 2 WHERE k = '1'});
+upsert(1);
 is(strips(), 1, '... and one row with large values ends the hint');
+fill_maps(1, 300);
+upsert($_) for 1 .. 10;
+is(strips(), 1, '... which then needs more rows to return');
 
 # ---- another program changes the row before COMMIT ----
 
