@@ -27,7 +27,7 @@ for my $row (2 .. 4)
 	$t->htool(put($table, $row, 'a', 'v', 'later'));
 	ok($pg->follows('f', 'l', 'k, v'), "row $row arrives") or last;
 }
-is($pg->mirror('l', 'last_error'), undef, 'the mirror reports no error');
+is($pg->mirror('l', 'last_error'), '', 'the mirror reports no error');
 
 $t->finish;
 done_testing();
