@@ -19,7 +19,7 @@ use HTableCostMeter;
 use HTableCostReasons qw(read_reasons find_reason);
 use HTableDeclarations qw(restrict_to_release);
 use HTableTest;
-use List::Util qw(first max min);
+use List::Util qw(first max min uniqnum);
 use Test::More;
 
 # An increase fails if RUNS runs show it.  Each failure thus takes time, so the test ends after MAX_FAILURES.
@@ -72,6 +72,9 @@ sub increase_at
 {
 	my ($runs, $at) = @_;
 	$runs = [ grep { $at < $_->{comparable} } @$runs ];
+
+	# The first run charges a statement's abandoned read-ahead to the next one.
+	shift @$runs if @$runs > 1;
 	my %lowest = map { $_ => min figures($runs, 'new', $at, $_) } @measures;
 	my @grown = grep { $lowest{$_} > FACTOR * max(figures($runs, 'old', $at, $_)) + $allowance{$_} } @measures;
 	return unless @grown;
@@ -124,7 +127,7 @@ sub compare
 	my @increases = map { increase_at(\@runs, $_) } 0 .. $runs[0]{comparable} - 1;
 	while (@increases && @runs < RUNS)
 	{
-		my @suspects = map { $_->{at} } @increases;
+		my @suspects = uniqnum map { max(0, $_->{at} - (@runs == 1)) .. $_->{at} } @increases;
 		push @runs, run_both($number, @suspects);
 		@increases = map { increase_at(\@runs, $_) } @suspects;
 		$total{ 'suspects cleared by run ' . @runs } += @suspects - @increases;
