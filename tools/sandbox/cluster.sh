@@ -8,6 +8,8 @@
 # HDFS checks permissions.  Its superuser is the user who runs the sandbox; HBase is the
 # ordinary user hbase, who owns /hbase.
 
+. "$ROOT/tools/sandbox/cluster-hosts.sh"
+
 # HTABLE_CLUSTER_PARTS names fewer, for who needs no more than a whole.
 read -ra CLUSTER_PARTS <<<"${HTABLE_CLUSTER_PARTS:-namenode datanode zookeeper master1 master2 rs1 rs2}"
 CLUSTER_START_LIMIT=${HTABLE_START_LIMIT:-180}      # seconds, for each part
@@ -24,6 +26,8 @@ usage: ./sandbox cluster COMMAND
   logs          the ends of the cluster's logs
   kill PART     kill -9 one part
   start PART    start one part again, and wait until it serves
+  hosts COMMAND run a command beside another cluster, with Kerberos and a network
+                namespace for each server; needs root
 
 parts: namenode datanode zookeeper master1 master2 rs1 rs2
 HELP
@@ -50,7 +54,7 @@ cluster_heap() {
 # which makes them start sooner, too.
 cluster_jvm() {
     case $1 in
-        rs*) echo -XX:+UseSerialGC ;;
+        rs*) if on_hosts; then echo "$JVM_LIGHT"; else echo -XX:+UseSerialGC; fi ;;
         *) echo -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ;;
     esac
 }
@@ -69,6 +73,7 @@ cluster_class() {
         namenode) echo org.apache.hadoop.hdfs.server.namenode.NameNode ;;
         datanode) echo org.apache.hadoop.hdfs.server.datanode.DataNode ;;
         zookeeper) printf '%s\n' org.apache.hadoop.hbase.zookeeper.HQuorumPeer start ;;
+        zk?) printf '%s\n' org.apache.zookeeper.server.quorum.QuorumPeerMain "$CLUSTER_HOME/$1/conf/zoo.cfg" ;;
         master*) printf '%s\n' org.apache.hadoop.hbase.master.HMaster start ;;
         rs*) printf '%s\n' org.apache.hadoop.hbase.regionserver.HRegionServer start ;;
         *) die "the cluster has no part called $1" ;;
@@ -82,13 +87,15 @@ cluster_ready_word() {
         namenode) echo 'IPC Server Responder: starting' ;;
         datanode) echo 'Successfully sent block report' ;;
         master*) echo 'Master has completed initialization|Another master is the active master' ;;
-        rs*) echo "Serving as $(hbase_host)," ;;
+        rs*) echo 'Serving as [^ ]+,' ;;
     esac
 }
 
 cluster_ready() {
     if [ "$1" = zookeeper ]; then
         ! port_is_free "$(cluster_port zookeeper)"
+    elif [[ $1 == zk? ]]; then
+        [ -n "$(ss -N "$1" -Hltn sport = 2181)" ]
     else
         grep -qE "$(cluster_ready_word "$1")" "$(cluster_log "$1")" 2>/dev/null
     fi
@@ -96,13 +103,15 @@ cluster_ready() {
 
 # Starts and does not wait.
 cluster_part_begin() {
-    local part=$1 log class
+    local part=$1 log class on_host
     if cluster_alive "$part"; then return; fi
     log=$(cluster_log "$part")
     mapfile -t class < <(cluster_class "$part")
+    read -ra on_host <<<"$(hosts_prefix "$part")"
     if [ -f "$log" ]; then mv "$log" "$log.old"; fi
     HTABLE_HEAP=$(cluster_heap "$part") HTABLE_JVM="$(cluster_jvm "$part") $(secure_java)" HTABLE_JAVA_MORE="$JAVA_CLASSES$(s3a_class_path)" \
-        AWS_EC2_METADATA_DISABLED=true HADOOP_USER_NAME=$(cluster_user "$part") setsid bash "$ROOT/tools/sandbox/hbase-run.sh" \
+        AWS_EC2_METADATA_DISABLED=true HADOOP_USER_NAME=$(cluster_user "$part") \
+        setsid "${on_host[@]}" bash "$ROOT/tools/sandbox/hbase-run.sh" \
         "$(state_get jars)" "$CLUSTER_HOME/$part/conf" "$CLUSTER_HOME/$part/pid" "${class[@]}" \
         >"$log" 2>&1 </dev/null 9>&- &
 }
@@ -346,6 +355,7 @@ cluster_main() {
         logs)   cluster_logs ;;
         kill)   cluster_kill "$@" ;;
         start)  cluster_start "$@" ;;
+        hosts)  hosts_main "$@" ;;
         help|-h|--help) cluster_usage ;;
         *)      cluster_usage >&2; die "unknown command: cluster $command" ;;
     esac
