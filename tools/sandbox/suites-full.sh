@@ -58,6 +58,7 @@ rights           -                    t/full/rights.pl on an HBase with ACLs and
 kerberos         -                    t/full/kerberos.pl on an HBase with Kerberos and no ACLs
 bulk_cluster     -                    t/full/bulk_cluster.pl on a cluster that can read S3
 bulk_kerberos    -                    t/full/bulk_kerberos.pl on an HBase and an HDFS with Kerberos
+hosts            -                    t/full/hosts_*.pl on a cluster in network namespaces; needs root
 valgrind         -                    some SQL tests and scripts in the sandbox of --assert, under Valgrind
 pipeline         -                    ./sandbox pipeline
 package          servers              ./sandbox package
@@ -68,7 +69,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|mixed_releases|costs|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|mixed_releases|costs|recovery|bulk_cluster|bulk_kerberos|hosts_.*)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -160,6 +161,7 @@ suites_open_full() {
     suite_cluster_parts
     suite_part bulk_cluster suite_bulk_cluster
     lanes_wait
+    suite_part hosts suite_hosts                    # alone: it compares times
     suite_part valgrind suite_valgrind
     suite_part phoenix_cluster suite_phoenix_cluster
     suite_part mirror_chaos suite_mirror_chaos      # alone: it wants the last change within 10 s
@@ -192,6 +194,7 @@ suites_full_named() {
         case $name in
             full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/orm_indexes|full/orm_keys|full/mixed_releases|full/costs|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
+            full/hosts_*) suite_hosts "$name" ;;
             *) cluster+=("$name") ;;
         esac
     done
@@ -439,6 +442,23 @@ images_packages_missing() {
     command -v ip >/dev/null || echo iproute2
     command -v pgrep >/dev/null || echo procps
     command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || echo debootstrap
+}
+
+# suite_hosts [NAME]: that script, or all of t/full/hosts_*.pl, on one set of test hosts.  It prints their figures.
+suite_hosts() {
+    local name=${1:-full/hosts}
+    if hosts_are_possible; then
+        TESTS_PROGRAM=hosts_test_program test_run "$name"
+        sed -n 's/^# figures: /    /p' "$(test_log "$name")" >&2
+    else
+        say "  $name: skipped: it needs root, with the privilege to create namespaces; as root, add --fresh"
+        test_left "$name" 1 0 0
+    fi
+}
+
+hosts_test_program() {
+    # shellcheck disable=SC2046
+    exec $(test_timeout "$1") "$ROOT/sandbox" cluster hosts prove --verbose --merge "t/$1"*.pl
 }
 
 # suite_own NAME SETTING...: t/full/NAME.pl in a sandbox of its own, with these settings.
