@@ -224,6 +224,7 @@ $pg{$_}->run('ALTER FOREIGN TABLE known ALTER v SET STATISTICS 10') for @old;	# 
 compare_after_power_off('master2', 'no master', old => 'write known', new => 'read allowed');
 is($pg{old}->refusal(q{ANALYZE known; INSERT INTO known VALUES ('more', 'value'); TABLE known}), 'no error',
 	'without a master, an old session also analyzes, inserts and scans');
+like($pg{old}->logged, qr/WARNING: +could not confirm the permissions/, '... and warns about its permissions');
 for ([ new => 0, '08' ], [ new_short => SHORT_MS, '57014' ])
 {
 	my ($client, $timeout, $state) = @$_;
