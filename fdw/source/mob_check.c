@@ -70,7 +70,8 @@ htable_mob_check_end(const HtableScanDesc *desc)
 		htable_raise(desc->connection, mapping->table_name, &err);
 	if (families == NULL)
 		ereport(WARNING,
-				(errmsg("it is not known whether HBase table \"%s\" was altered while it was read", mapping->table_name),
+				(errmsg("it is not known whether HBase table \"%s\" was altered while it was read",
+						mapping->table_name),
 				 errdetail("The master has stopped responding. "
 						   "If it has enabled MOB for a column family during this query, rows may be missing.")));
 	for (int i = 0; i < mapping->natts + mapping->nmembers; i++)

@@ -170,6 +170,19 @@ like($logged[0], qr/HBase server "\S+:\d+" took \d+ ms for Get\b/, '... with its
 like($logged[0], qr/\b1 rows, \d+ bytes sent, \d+ bytes received, region [0-9a-f]{32} of table "\Q$table\E"/,
 	'... its rows, bytes and region');
 
+# ---- a session that ends with an unanswered lookup ----
+
+# Listing needs a master, so it renews ZooKeeper's answer, which the lookup then puts in doubt at the exit.
+my $leaving = $t->connect;
+my $leaving_pid = $leaving->{pg_pid};
+$liar->lie('silence', 'meta', -1);
+$leaving->do('SET statement_timeout = 500');
+is(state_of($leaving, 'SELECT * FROM troubled'), '57014', 'a lookup in a silent hbase:meta is canceled');
+state_of($leaving, "SELECT htable_list_tables('troubled')");
+$leaving->disconnect;
+HTableTest::wait_for(30, sub { !-e "/proc/$leaving_pid" });
+is(state_of($db, 'SELECT pg_sleep(0.1)'), '', '... and the end of its session does not disturb others');
+
 # ---- switched off ----
 
 $db->do('SET htable_fdw.track_calls = off');
