@@ -39,7 +39,7 @@ suite_valgrind() {
     local log home=$SANDBOX-assert begin=$SECONDS failed=0
     log=$(test_log valgrind)
     own() {
-        env -u PG_CONFIG -u HTABLE_{PG,ZK,MASTER,RS,HTOOL}_PORT -u HTABLE_TEST_ALL PG_MAJOR="$PG_MAJOR_ASSERT" \
+        env --unset={PG_CONFIG,HTABLE_{PG,ZK,MASTER,RS,HTOOL}_PORT,HTABLE_TEST_ALL} PG_MAJOR="$PG_MAJOR_ASSERT" \
             HTABLE_SANDBOX="$home" HTABLE_VALGRIND=1 HTABLE_TEST_TIMEOUT=3600 HTABLE_LEASE=60000 "$ROOT/sandbox" "$@"
     }
     # shellcheck disable=SC2046
