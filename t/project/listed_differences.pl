@@ -130,7 +130,7 @@ subtest 'the list' => sub {
 	like(verdict($entry, 'validate', 'two'), qr/\Afails.*has no test one/s, 'an unknown test fails');
 };
 
-for my $list (glob "'$root/t/previous/'*.txt")
+for my $list (glob "'$root/t/previous/'*[0-9].txt")
 {
 	my ($status, $text) = run("$root/tools/sandbox/differences", $list, 'script', 'none',
 		write_file('output', "1..0\n"), 0);
