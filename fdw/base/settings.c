@@ -39,6 +39,7 @@ bool		htable_enable_single_row_commit = true;
 bool		htable_enable_exclusive = true;
 bool		htable_enable_joint_writes = true;
 bool		htable_enable_lookup_join = true;
+bool		htable_enable_local_index = true;
 bool		htable_enable_aggregate = true;
 bool		htable_enable_keep_rows = true;
 bool		htable_enable_shared_cache = true;
@@ -186,6 +187,9 @@ htable_settings_init(void)
 					  &htable_enable_joint_writes);
 	define_enable_guc("htable_fdw.enable_lookup_join",
 					  "Looks up the keys of a join in batches.", &htable_enable_lookup_join);
+	define_enable_guc("htable_fdw.enable_local_index",
+					  "Lets a join with a foreign table use a local index that has another collation.",
+					  &htable_enable_local_index);
 	define_enable_guc("htable_fdw.enable_aggregate",
 					  "Pushes aggregates down where HBase's coprocessor endpoint for them is loaded.",
 					  &htable_enable_aggregate);

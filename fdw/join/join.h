@@ -5,6 +5,8 @@
  * lookup_join.c offers the planner a nested loop whose outer side passes through the read-ahead node of
  * lookup_node.c.  The inner scan (fdw/source/lookup.h) takes the keys of the coming outer rows from that node, and
  * reads them together.  The ordinary nested loop does the join itself.
+ *
+ * local_index.c serves the opposite direction, in which a foreign table's keys are looked up in a local table.
  */
 #ifndef HTABLE_JOIN_H
 #define HTABLE_JOIN_H
@@ -21,5 +23,8 @@ extern void htable_add_lookup_join_paths(PlannerInfo *root, RelOptInfo *rel, Rel
 /* Wraps the outer path in the read-ahead node; returns NULL if the node cannot pass on that path's columns. */
 extern Path *htable_read_ahead_path(Path *outer, HtableLookupPlan *lookup);
 extern void htable_ahead_init(void);
+
+/* Adds a local table's index scans for equalities that have another deterministic collation than the index. */
+extern void htable_add_local_index_paths(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *table);
 
 #endif							/* HTABLE_JOIN_H */

@@ -56,7 +56,8 @@ sub begin
 	# The same file may be run twice at a time; the tables have fixed names.
 	$self->{guard}->do("SELECT pg_advisory_lock(hashtext('htable_fdw tap'), hashtext('$name'))");
 	$self->{guard}->do("DROP DATABASE IF EXISTS $self->{database} WITH (FORCE)");
-	$self->{guard}->do("CREATE DATABASE $self->{database} TEMPLATE template0");
+	$self->{guard}->do("CREATE DATABASE $self->{database} TEMPLATE template0"
+		. ($options{encoding} ? " ENCODING $options{encoding} LOCALE 'C'" : $self->locale_clause($options{locale})));
 	unless ($options{bare})
 	{
 		my $db = $self->connect;
@@ -166,6 +167,13 @@ sub has_icu
 {
 	my ($self) = @_;
 	return $self->{guard}->selectrow_array("SELECT count(*) FROM pg_collation WHERE collname = 'und-x-icu'");
+}
+
+# Returns the clause of CREATE DATABASE for a language such as 'en-US'.  It is empty without a language, or without ICU.
+sub locale_clause
+{
+	my ($self, $locale) = @_;
+	return $locale && $self->has_icu ? " LOCALE_PROVIDER icu ICU_LOCALE '$locale'" : '';
 }
 
 # Is the HBase under test a preview such as 3.0.0-alpha-4?

@@ -1,0 +1,292 @@
+/*
+ * local_index.c
+ *		Lets a join with a foreign table use a local index that has another collation than the join.
+ *
+ * A row key with COLLATE "C" gives its collation to every comparison, and PostgreSQL uses an index only for the
+ * index's own.  But equality is the same in all deterministic collations.  So the planner is shown copies of the
+ * indexes that have the join's collation.  In the resulting paths the equalities get the index's collation back, and
+ * other conditions on those columns become filters.
+ *
+ * The statement does not change, so it keeps all its other paths, its equivalence classes and its merge joins.
+ */
+#include "join.h"
+
+#include "catalog/pg_am.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_operator.h"
+#include "optimizer/pathnode.h"
+#include "optimizer/paths.h"
+#include "optimizer/restrictinfo.h"
+#include "utils/lsyscache.h"
+
+/* A search for another collation in which a column of an index is compared. */
+typedef struct CollationSearch
+{
+	IndexOptInfo *index;
+	int			column;
+	Oid			found;
+} CollationSearch;
+
+/* The query level that statement_has_htable has last examined, since each of its partitions asks again. */
+static const PlannerInfo *examined_root = NULL;
+
+/* ---- the statement ---- */
+
+static bool
+query_has_htable(const Query *query)
+{
+	ListCell   *lc;
+	ListCell   *table;
+
+	foreach(lc, query != NULL ? query->rtable : NIL)
+	{
+		const RangeTblEntry *entry = lfirst(lc);
+
+		if (entry->rtekind == RTE_SUBQUERY && query_has_htable(entry->subquery))
+			return true;
+		foreach(table, entry->rtekind != RTE_RELATION ? NIL :
+				entry->inh ? find_all_inheritors(entry->relid, NoLock, NULL) : list_make1_oid(entry->relid))
+		{
+			if (htable_has_relation(lfirst_oid(table)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static void
+forget_examined_root(void *arg)
+{
+	examined_root = NULL;
+}
+
+/* Does this query level, an outer one or a subplan name a foreign table of htable_fdw, or a parent of one? */
+static bool
+statement_has_htable(const PlannerInfo *root)
+{
+	static bool found;
+	ListCell   *lc;
+
+	if (root == examined_root)
+		return found;
+	examined_root = NULL;
+	found = false;
+	for (const PlannerInfo *level = root; level != NULL && !found; level = level->parent_root)
+		found = query_has_htable(level->parse);
+	foreach(lc, root->glob->subroots)
+		found = found || query_has_htable(lfirst_node(PlannerInfo, lc)->parse);
+	htable_at_reset(root->planner_cxt, forget_examined_root, NULL);
+	examined_root = root;
+	return found;
+}
+
+/* ---- the copies of indexes ---- */
+
+/* If the clause is "=" or "= ANY" of strings, returns the address of its collation, and sets *args. */
+static Oid *
+collation_of_equality(Expr *clause, List **args)
+{
+	OpExpr	   *op = (OpExpr *) clause;
+	ScalarArrayOpExpr *any = (ScalarArrayOpExpr *) clause;
+	Oid			opno = IsA(clause, OpExpr) ? op->opno : IsA(clause, ScalarArrayOpExpr) ? any->opno : InvalidOid;
+
+	if (opno != TextEqualOperator && opno != BpcharEqualOperator)
+		return NULL;
+	*args = IsA(clause, OpExpr) ? op->args : any->args;
+	return IsA(clause, OpExpr) ? &op->inputcollid : &any->inputcollid;
+}
+
+static void
+examine_operand(CollationSearch *search, Node *operand, Oid collation)
+{
+	Oid			own = search->index->indexcollations[search->column];
+
+	if (collation != own && OidIsValid(collation) && match_index_to_operand(operand, search->column, search->index) &&
+		get_collation_isdeterministic(collation) && get_collation_isdeterministic(own))
+		search->found = collation;
+}
+
+static bool
+examine_member(PlannerInfo *root, RelOptInfo *rel, EquivalenceClass *ec, EquivalenceMember *member, void *search)
+{
+	examine_operand(search, (Node *) member->em_expr, ec->ec_collation);
+	return false;
+}
+
+static void
+examine_clauses(CollationSearch *search, const List *clauses)
+{
+	ListCell   *lc;
+
+	foreach(lc, clauses)
+	{
+		Expr	   *clause = IsA(lfirst(lc), RestrictInfo) ? lfirst_node(RestrictInfo, lc)->clause : lfirst(lc);
+		List	   *args = NIL;
+		const Oid  *collation = collation_of_equality(clause, &args);
+
+		if (IsA(clause, BoolExpr))
+			examine_clauses(search, ((BoolExpr *) clause)->args);
+		for (int i = 0; collation != NULL && i < list_length(args); i++)
+			examine_operand(search, list_nth(args, i), *collation);
+	}
+}
+
+/* Returns a copy of the index with the collations in which its columns are compared, or the index if it has these. */
+static IndexOptInfo *
+index_with_compared_collations(PlannerInfo *root, IndexOptInfo *index)
+{
+	IndexOptInfo *copy = index;
+	Size		size = sizeof(Oid) * index->nkeycolumns;
+
+	for (int i = 0; i < index->nkeycolumns && (index->relam == BTREE_AM_OID || index->relam == HASH_AM_OID); i++)
+	{
+		CollationSearch search = {index, i};
+
+		if (!OidIsValid(index->indexcollations[i]))
+			continue;
+		/* Restrictions come from a join's constant, or from the outer row of a subquery. */
+		examine_clauses(&search, index->rel->baserestrictinfo);
+		examine_clauses(&search, index->rel->joininfo);
+		if (index->rel->has_eclass_joins)
+			(void) generate_implied_equalities_for_column(root, index->rel, examine_member, &search, NULL);
+		if (!OidIsValid(search.found))
+			continue;
+		if (copy == index)
+		{
+			copy = memcpy(makeNode(IndexOptInfo), index, sizeof(IndexOptInfo));
+			copy->indexcollations = memcpy(palloc(size), index->indexcollations, size);
+		}
+		copy->indexcollations[i] = search.found;
+	}
+	return copy;
+}
+
+/* ---- their paths ---- */
+
+/* Returns a copy of an equality in another collation, or NULL for any other condition. */
+static IndexClause *
+equality_in_collation(PlannerInfo *root, const IndexClause *clause, Oid collation)
+{
+	Expr	   *qual = copyObject(linitial_node(RestrictInfo, clause->indexquals)->clause);
+	Oid		   *field = collation_of_equality(qual, &(List *) {NIL});
+	IndexClause *copy;
+
+	if (field == NULL || clause->lossy || list_length(clause->indexquals) != 1)
+		return NULL;
+	*field = collation;
+	copy = memcpy(makeNode(IndexClause), clause, sizeof(IndexClause));
+	copy->indexquals = list_make1(make_simple_restrictinfo(root, qual));
+	return copy;
+}
+
+/* Turns the path of an index's copy into one of the index.  Returns false if the copy has given it no equality. */
+static bool
+adapt_index_path(PlannerInfo *root, IndexPath *path, IndexOptInfo *index)
+{
+	Bitmapset  *unordered = NULL;
+	bool		has_equality = false;
+	List	   *kept = NIL;
+	ListCell   *lc;
+
+	for (int i = 0; i < index->nkeycolumns; i++)
+	{
+		if (path->indexinfo->indexcollations[i] != index->indexcollations[i])
+			unordered = bms_add_member(unordered, i);
+	}
+	foreach(lc, path->indexclauses)
+	{
+		IndexClause *clause = lfirst(lc);
+		Oid			own = index->indexcollations[clause->indexcol];
+		bool		differs = path->indexinfo->indexcollations[clause->indexcol] != own;
+
+		/* A comparison of rows may go on into a column with another collation. */
+		if (clause->indexcols != NIL || (differs && (clause = equality_in_collation(root, clause, own)) == NULL))
+			continue;
+		kept = lappend(kept, clause);
+		has_equality |= differs;
+		/* A single value is in order in every collation. */
+		if (IsA(linitial_node(RestrictInfo, clause->indexquals)->clause, OpExpr))
+			unordered = bms_del_member(unordered, clause->indexcol);
+	}
+	if (!has_equality)
+		return false;
+	path->indexinfo = index;
+	path->indexclauses = kept;
+	if (!bms_is_empty(unordered))
+		path->path.pathkeys = NIL;
+	return true;
+}
+
+/* Adapts all index scans in a path.  Paths share their scans, so some have been adapted already. */
+static bool
+adapt_path(PlannerInfo *root, Path *path, const List *copies)
+{
+	ListCell   *lc;
+
+	if (IsA(path, BitmapHeapPath))
+		return adapt_path(root, ((BitmapHeapPath *) path)->bitmapqual, copies);
+	if (IsA(path, IndexPath))
+	{
+		foreach(lc, path->parent->indexlist)
+		{
+			const IndexOptInfo *copy = list_nth(copies, foreach_current_index(lc));
+
+			if (((IndexPath *) path)->indexinfo == copy && copy != lfirst(lc))
+				return adapt_index_path(root, (IndexPath *) path, lfirst(lc));
+		}
+		return true;
+	}
+	foreach(lc, IsA(path, BitmapAndPath) ? ((BitmapAndPath *) path)->bitmapquals :
+			castNode(BitmapOrPath, path)->bitmapquals)
+	{
+		if (!adapt_path(root, lfirst(lc), copies))
+			return false;
+	}
+	return true;
+}
+
+/* Returns the paths that a relation would have with other indexes, except for the parallel ones. */
+static List *
+paths_of_indexes(PlannerInfo *root, RelOptInfo *rel, List *indexes)
+{
+	RelOptInfo	saved = *rel;
+	List	   *paths;
+
+	rel->indexlist = indexes;
+	rel->pathlist = rel->partial_pathlist = NIL;
+	create_index_paths(root, rel);
+	paths = rel->pathlist;
+	rel->indexlist = saved.indexlist;
+	rel->pathlist = saved.pathlist;
+	rel->partial_pathlist = saved.partial_pathlist;
+	return paths;
+}
+
+void
+htable_add_local_index_paths(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *table)
+{
+	List	   *copies = NIL;
+	ListCell   *lc;
+
+	if (!htable_enable_local_index || table->inh || table->tablesample != NULL ||
+		(root->simple_rel_array_size <= 2 && root->parent_root == NULL && root->glob->subroots == NIL))
+		return;
+	foreach(lc, rel->indexlist)
+	{
+		IndexOptInfo *copy = index_with_compared_collations(root, lfirst(lc));
+
+		if (copy == lfirst(lc))
+			continue;
+		if (copies == NIL)
+			copies = list_copy(rel->indexlist);
+		lfirst(list_nth_cell(copies, foreach_current_index(lc))) = copy;
+	}
+	/* WHERE CURRENT OF needs its TID scan. */
+	if (copies == NIL || IS_DUMMY_REL(rel) || IsA(linitial(rel->pathlist), TidPath) || !statement_has_htable(root))
+		return;
+	foreach(lc, paths_of_indexes(root, rel, copies))
+	{
+		if (adapt_path(root, lfirst(lc), copies))
+			add_path(rel, lfirst(lc));
+	}
+}
