@@ -177,6 +177,17 @@ compat_collate_is_c(Oid collation)
 #endif
 }
 
+/* Does the collation know the case of ASCII letters only? */
+static inline bool
+compat_ctype_is_c(Oid collation)
+{
+#if PG_VERSION_NUM >= 180000
+	return pg_newlocale_from_collation(collation)->ctype_is_c;
+#else
+	return lc_ctype_is_c(collation);
+#endif
+}
+
 /*
  * Returns the role as which a scan runs.  It is in the plan node from PostgreSQL 16 on, and before in the range
  * table.

@@ -8,6 +8,7 @@
  * columns that are added later, is the family that most columns are in.
  */
 #include "import.h"
+#include "import.h"
 #include "sample.h"
 
 #include "access/htup_details.h"
@@ -346,6 +347,7 @@ htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 	declaration->shape = options->shape;
 	declaration->name_case = options->name_case;
 	declaration->types = options->types;
+	declaration->collate = htable_import_collate_clause(options);
 	declaration->names = list_make1(KEY_NAME);
 	if (options->shape == HTABLE_SHAPE_VERSIONS)
 		declaration->names = lappend(declaration->names, TIMESTAMP_NAME);
@@ -399,14 +401,15 @@ htable_declare_key(const HtableDeclaration *declaration)
 	bool		is_plain = key->text && declaration->types != HTABLE_TYPES_DETECT;
 
 	/* A guessed integer has no format, and so would have no ranges. */
-	return htable_declare_key_part(KEY_NAME, htable_guess(key, is_plain ? HTABLE_TYPES_SAFE : declaration->types));
+	return htable_declare_key_part(KEY_NAME, htable_guess(key, is_plain ? HTABLE_TYPES_SAFE : declaration->types),
+								   declaration->collate);
 }
 
 char *
-htable_declare_key_part(const char *name, HtableGuess guess)
+htable_declare_key_part(const char *name, HtableGuess guess, const char *collate)
 {
 	return psprintf("%s %s OPTIONS (column ':key'%s)%s NOT NULL", name, guess.type, guess.options,
-					strcmp(guess.type, "text") == 0 ? " COLLATE pg_catalog.\"C\"" : "");
+					strcmp(guess.type, "text") == 0 ? collate : "");
 }
 
 char *
@@ -449,11 +452,11 @@ append_cell_parts(StringInfo sql, const HtableDeclaration *declaration)
 {
 	HtableGuess value = htable_guess(&declaration->values, declaration->types == HTABLE_TYPES_DETECT ? HTABLE_TYPES_DETECT : HTABLE_TYPES_SAFE);
 
-	appendStringInfo(sql, ",\n  family text OPTIONS (column ':family') COLLATE pg_catalog.\"C\""
+	appendStringInfo(sql, ",\n  family text OPTIONS (column ':family')%s"
 					 ",\n  qualifier %s OPTIONS (column ':qualifier')"
 					 ",\n  \"" TIMESTAMP_NAME "\" timestamp with time zone OPTIONS (column ':timestamp')"
 					 ",\n  value %s OPTIONS (column ':value'%s)",
-					 type_of_qualifiers(declaration->sample), value.type, value.options);
+					 declaration->collate, type_of_qualifiers(declaration->sample), value.type, value.options);
 }
 
 static const char *

@@ -62,7 +62,7 @@ split_sampled_keys_at_delimiter(const HtableEvidence *keys, uint8 delimiter, Hta
 
 /* Returns SQL column definitions for the parts of a delimited row key, or NULL if no delimiter fits. */
 static char *
-propose_composite_key_columns(const HtableEvidence *keys)
+propose_composite_key_columns(const HtableEvidence *keys, const char *collate)
 {
 	for (int d = 0; d < lengthof(delimiters) && keys->class.type == RC_VALUE_UNKNOWN; d++)
 	{
@@ -81,7 +81,7 @@ propose_composite_key_columns(const HtableEvidence *keys)
 			if (i < n - 1)
 				guess.options = psprintf("%s, terminator %s", guess.options, terminator);
 			appendStringInfo(&sql, "%s\n%s", i > 0 ? "," : "",
-							 htable_declare_key_part(psprintf("key%d", i + 1), guess));
+							 htable_declare_key_part(psprintf("key%d", i + 1), guess, collate));
 		}
 		return sql.data;
 	}
@@ -147,7 +147,7 @@ void
 htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 {
 	const HtableEvidence *keys = &declaration->sample->key;
-	char	   *parts = propose_composite_key_columns(keys);
+	char	   *parts = propose_composite_key_columns(keys, declaration->collate);
 	TypeDetectionReport report = {relid};
 	ListCell   *lc;
 

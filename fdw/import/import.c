@@ -11,6 +11,7 @@
 #include "fdw/source/index.h"
 #include "sample.h"
 
+#include "catalog/pg_collation.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/formatting.h"
@@ -394,6 +395,20 @@ import_schema(HtableImport *import)
 	import_others(import, &remote);
 }
 
+/* The default stays "C" in every database, since a parent or a replaced view demands the collation of earlier imports. */
+static void
+report_c_collation(const HtableImport *import)
+{
+	if (import->has_c_collation && htable_option_given(import->stmt->options, "collation") == NULL &&
+		!compat_ctype_is_c(DEFAULT_COLLATION_OID))
+		ereport(NOTICE,
+				(errmsg("ILIKE, lower() and upper() know only ASCII letters in the columns imported with COLLATE \"C\""),
+				 htable_collation_is_bytewise(DEFAULT_COLLATION_OID) ?
+				 errhint("Import with the option collation 'default', which sorts alike in this database.") :
+				 errhint("Write lower(name COLLATE \"default\"). Or import with the option collation 'default', "
+						 "if you need neither ranges nor the order of these columns from HBase.")));
+}
+
 List *
 htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 {
@@ -410,6 +425,7 @@ htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 		import_schema(import);
 	htable_session_release_owned(import->connection);
 	htable_import_report_unmatched(stmt, import->offered);
+	report_c_collation(import);
 	if (import->names != NIL)
 		ereport(NOTICE, (errmsg("run ANALYZE on the imported tables, since autovacuum skips foreign tables")));
 	return import->commands;

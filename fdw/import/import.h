@@ -21,7 +21,17 @@ typedef struct HtableImport
 	List	   *commands;		/* CREATE FOREIGN TABLE commands to return to PostgreSQL */
 	List	   *names;			/* names of the foreign tables imported so far */
 	List	   *offered;		/* all table names that LIMIT TO and EXCEPT were compared with */
+	bool		has_c_collation;	/* some column has been declared with HTABLE_COLLATE_C */
 } HtableImport;
+
+#define HTABLE_COLLATE_C	" COLLATE pg_catalog.\"C\""
+
+/* Returns the clause for a text column that HBase or Phoenix sorts by its bytes. */
+static inline const char *
+htable_import_collate_clause(const HtableImportOptions *options)
+{
+	return options->collation == HTABLE_IMPORT_COLLATION_C ? HTABLE_COLLATE_C : "";
+}
 
 /* ---- import.c ---- */
 

@@ -252,9 +252,8 @@ declare_column(Declarer *declarer, const HtablePhoenixColumn *column)
 	if (literal != NULL && column->family != NULL)
 		appendStringInfo(sql, ", missing %s", quote_literal_cstr(htable_option_escape(missing, NULL)));
 	appendStringInfoChar(sql, ')');
-	/* the order of bytes, which is Phoenix's */
 	if (info->type == RC_PHOENIX_VARCHAR || info->type == RC_PHOENIX_CHAR)
-		appendStringInfoString(sql, " COLLATE pg_catalog.\"C\"");
+		appendStringInfoString(sql, htable_import_collate_clause(declarer->import->options));
 	if (column->not_null || is_whole_key(declarer->table, column))
 		appendStringInfoString(sql, " NOT NULL");
 	if (literal != NULL)
@@ -371,6 +370,8 @@ append_options(Declarer *declarer, const char *name, StringInfo sql)
 	int			ttl = table->marker_family != NULL && !table->marks_otherwise ? row_ttl(declarer) : 0;
 
 	appendStringInfo(sql, "table_name %s, encoding 'phoenix'", quote_literal_cstr(table->hbase_name));
+	if (declarer->import->options->collation != HTABLE_IMPORT_COLLATION_C)
+		appendStringInfoString(sql, ", phoenix_imported 'on'");
 	if (table->salt_buckets > 0)
 		appendStringInfo(sql, ", salt_buckets '%d'", table->salt_buckets);
 	/* Rows outside the view may belong to another view, with another key. */

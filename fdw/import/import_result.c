@@ -69,6 +69,7 @@ htable_import_add(HtableImport *import, const char *table_name, const char *crea
 	ereport(DEBUG1,
 			(errmsg_internal("%s", create_sql)));
 	import->commands = lappend(import->commands, pstrdup(create_sql));
+	import->has_c_collation |= strstr(create_sql, HTABLE_COLLATE_C) != NULL;
 	import->names = lappend(import->names, pstrdup(table_name));
 	MemoryContextSwitchTo(caller);
 }

@@ -160,6 +160,7 @@ typedef struct HtableDeclaration
 	HtableShape shape;
 	HtableImportCase name_case;
 	HtableImportTypes types;
+	const char *collate;		/* COLLATE clause of text keys; may be empty */
 	int			ncolumns;
 	HtableDeclaredColumn *columns;	/* in the order of the sample */
 	int			nleft_out;
@@ -178,7 +179,7 @@ extern HtableDeclaration *htable_declare(const HtableSample *sample,
 
 /* These return `"name" type OPTIONS (...)`, usable in any table, for the key, a key part, or a non-omitted column. */
 extern char *htable_declare_key(const HtableDeclaration *declaration);
-extern char *htable_declare_key_part(const char *name, HtableGuess guess);
+extern char *htable_declare_key_part(const char *name, HtableGuess guess, const char *collate);
 extern char *htable_declare_column(const HtableDeclaration *declaration, int i);
 
 /* Returns the whole CREATE FOREIGN TABLE command.  `snapshot` may be NULL. */

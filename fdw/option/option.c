@@ -62,6 +62,12 @@ static const struct config_enum_entry import_source_choices[] = {
 	{NULL}
 };
 
+static const struct config_enum_entry collation_choices[] = {
+	{"C", HTABLE_IMPORT_COLLATION_C},
+	{"default", HTABLE_IMPORT_COLLATION_DEFAULT},
+	{NULL}
+};
+
 static const struct config_enum_entry case_choices[] = {
 	{"keep", HTABLE_CASE_KEEP},
 	{"lower", HTABLE_CASE_LOWER},
@@ -450,6 +456,8 @@ static const HtableOption rows[] = {
 	{ForeignTableRelationId, "row_ttl", HTABLE_OPTION_SECONDS, NULL, IN_TABLE(row_ttl),
 		"How long a row lives after its row_marker was last written, as in Apache Phoenix. By default only HBase's TTL of cells applies.",
 	.min = 1, .max = PG_INT32_MAX},
+	{ForeignTableRelationId, "phoenix_imported", HTABLE_OPTION_BOOLEAN, "off", IN_TABLE(phoenix_imported),
+	"Set by an import with collation default, so that the table is compared with Phoenix's catalog as strictly as other imports."},
 	{ForeignTableRelationId, "cache_blocks", HTABLE_OPTION_BOOLEAN, "off", IN_TABLE(cache_blocks),
 	"Lets long scans fill the region servers' block cache, as short reads do."},
 	{ForeignTableRelationId, "map_encoding", HTABLE_OPTION_CHOICE, "text", IN_TABLE(map_encoding),
@@ -567,6 +575,9 @@ static const HtableOption rows[] = {
 	{HTABLE_IMPORT_CONTEXT, "case", HTABLE_OPTION_CHOICE, "keep", IN_IMPORT(name_case),
 		"Whether table and column names are converted to lower case.",
 	.choices = case_choices},
+	{HTABLE_IMPORT_CONTEXT, "collation", HTABLE_OPTION_CHOICE, "C", IN_IMPORT(collation),
+		"The collation of text keys, and of all text columns of Apache Phoenix.",
+	.choices = collation_choices},
 	{HTABLE_IMPORT_CONTEXT, "sample_rows", HTABLE_OPTION_INTEGER, "100", IN_IMPORT(sample_rows),
 		"The number of rows per table that are sampled to find its columns; with types detect, 10000.",
 	.min = 1, .max = MAX_SAMPLE_ROWS},

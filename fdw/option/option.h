@@ -250,6 +250,7 @@ typedef struct HtableTableOptions
 	char	   *key_prefix;		/* Prefix of all row keys, still with its escapes. */
 	int			salt_buckets;	/* 0 means that keys are not salted. */
 	char	   *row_marker;		/* The marker cell, as "family:qualifier". */
+	bool		phoenix_imported;
 	int			row_ttl;		/* Lifetime of a row in seconds; 0 means no limit. */
 	char	   *indexes;		/* A list of identifiers, or NULL. */
 	char	   *index_definitions;
@@ -394,6 +395,12 @@ typedef enum HtableImportCase
 	HTABLE_CASE_LOWER
 } HtableImportCase;
 
+typedef enum HtableImportCollation
+{
+	HTABLE_IMPORT_COLLATION_C,
+	HTABLE_IMPORT_COLLATION_DEFAULT
+} HtableImportCollation;
+
 /* Which column types an import may infer from its sample. */
 typedef enum HtableImportTypes
 {
@@ -413,6 +420,7 @@ typedef struct HtableImportOptions
 {
 	HtableImportSource source;
 	HtableImportCase name_case;
+	HtableImportCollation collation;
 	HtableImportTypes types;
 	int			sample_rows;
 	HtableShape shape;

@@ -440,7 +440,8 @@ declaration_looks_imported(const HtableMapping *mapping)
 		const HtableColumn *column = mapping->columns[i];
 
 		if (column != NULL && column->codec != NULL &&
-			(!has_phoenix_codec(column) || (OidIsValid(column->collation) && column->collation != C_COLLATION_OID)))
+			(!has_phoenix_codec(column) ||
+			 (OidIsValid(column->collation) && column->collation != C_COLLATION_OID && !options->phoenix_imported)))
 			return false;
 	}
 	return mapping->keys[0].column->not_null || mapping->keys[0].nullable;
