@@ -45,7 +45,7 @@ run_chore(HtableConnection *connection, const char *table_name, rc_chore_kind ki
 		if (asked && kind != RC_CHORE_FLUSH)
 			ereport(WARNING,
 					(errcode(ERRCODE_WARNING),
-					 errmsg("HBase goes on compacting regions of table \"%s\"", table_name)));
+					 errmsg("HBase goes on compacting regions of table \"%s\"", htable_host_text(table_name))));
 		PG_RE_THROW();
 	}
 	PG_END_TRY();

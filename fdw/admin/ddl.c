@@ -181,7 +181,7 @@ change_namespace(FunctionCallInfo fcinfo, const HtableTableChange *how)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" is not %s", name, must),
 				 errdetail_internal("%s", reason)));
-	run_change(fcinfo, psprintf("%s:", name), how, NULL);
+	run_change(fcinfo, psprintf("%s:", htable_mapping_name(name).data), how, NULL);
 }
 
 static rc_status

@@ -96,7 +96,7 @@ raise_duplicate_key_at_commit(const char *table_name, const HtableRowChange *row
 		htable_raise_duplicate(rel, mapping, row->key);
 	ereport(ERROR,
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
-			 errmsg("duplicate row key in HBase table \"%s\"", table_name),
+			 errmsg("duplicate row key in HBase table \"%s\"", htable_host_text(table_name)),
 			 errdetail("Key %s already exists.", format_key_for_message(row)),
 			 rel != NULL ? errtablekey(rel, mapping) : 0));
 }
@@ -115,7 +115,8 @@ htable_apply_raise_conflict(const HtableApply *apply, const HtableRowChange *row
 		raise_duplicate_key_at_commit(table_name, row);
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg("could not commit changes of HBase table \"%s\" due to concurrent update", table_name),
+			 errmsg("could not commit changes of HBase table \"%s\" due to concurrent update",
+					htable_host_text(table_name)),
 			 errdetail("The row with key %s was changed after the transaction had read or written it.",
 					   format_key_for_message(row)),
 			 errhint("The transaction may succeed if it is run again.")));

@@ -124,7 +124,7 @@ htable_refuse_weak_write_check(HtableConnection *connection, const char *table_n
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("this change of HBase table \"%s\" requires HBase %s or later", table_name,
+			 errmsg("this change of HBase table \"%s\" requires HBase %s or later", htable_host_text(table_name),
 					rc_capability_min_hbase_version(RC_CAN_FILTER_CONDITIONS)),
 			 errdetail("%s Its region server tests only one cell when it writes.", gap),
 			 errhint("The server option \"weak_write_check\" allows it, "

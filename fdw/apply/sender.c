@@ -408,7 +408,7 @@ refuse_action(const char *table_name, const rc_error *err, const char *row)
 		ereport(ERROR,
 				(errcode(err->status == RC_TOO_LARGE ? ERRCODE_PROGRAM_LIMIT_EXCEEDED
 						 : ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("HBase table \"%s\" cannot store the row", table_name),
+				 errmsg("HBase table \"%s\" cannot store the row", htable_host_text(table_name)),
 				 errdetail_internal("%s%s%s", htable_host_text(err->message), row != NULL ? "\n" : "", row != NULL ? row : "")));
 }
 

@@ -171,7 +171,9 @@ adjust_string(HtableCodec *codec)
 	if (encoding == PG_UTF8 || encoding == PG_SQL_ASCII || encoding == PG_LATIN1)
 		return;
 	codec->canonical = pg_encoding_max_length(encoding) == 1;
-	codec->key_order = HTABLE_KEY_OPAQUE;
+	codec->equality_only = codec->may_lack_characters = true;
+	if (!codec->canonical)
+		codec->key_order = HTABLE_KEY_OPAQUE;
 }
 
 /* Where the type modifier or the database decide what the kind alone does not. */
@@ -427,6 +429,13 @@ htable_check_characters(HtableCodec *codec, Datum value)
 				 ? errmsg("a character in a row key has no form of its own in encoding \"UTF8\"")
 				 : errmsg("a character has no form of its own in encoding \"UTF8\""),
 				 errdetail("It would be read back as another character of encoding \"%s\".", GetDatabaseEncodingName())));
+}
+
+bool
+htable_codec_can_store(HtableCodec *codec, Datum value)
+{
+	return likely(!codec->may_lack_characters) ||
+		htable_text_to_utf8(htable_output((HtableCodecState *) codec, value)) != NULL;
 }
 
 void

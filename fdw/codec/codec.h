@@ -50,6 +50,7 @@ struct HtableCodec
 	HtableKeyOrder key_order;
 	bool		descending;		/* the bytes sort in descending order of the values */
 	bool		equality_only;	/* key_order is valid only for "="; the bytes do not sort as the values do */
+	bool		may_lack_characters;	/* the database's encoding may have codes that Unicode lacks */
 	/* an integer is stored big-endian as its distance from the least number (codec_offset.c) */
 	bool		is_offset;
 	bool		is_unsigned;
@@ -107,6 +108,12 @@ extern bool htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *valu
 
 /* Encodes a row key part.  Errors: those of `encode`, and 22P05 for a character that would be read back as another. */
 extern void htable_codec_encode_key(HtableCodec *codec, Datum value, StringInfo out);
+
+/* Has Unicode all characters of the value?  If not, no stored value equals it. */
+extern bool htable_codec_can_store(HtableCodec *codec, Datum value);
+
+/* Converts a string of the database to UTF-8.  Returns NULL if that is not possible. */
+extern const char *htable_text_to_utf8(const char *text);
 
 /*
  * Appends the `stored` bytes to `out` if the codec has several spellings per value and these bytes decode to exactly

@@ -193,6 +193,24 @@ is_plain(const char *data, Size len)
 }
 
 const char *
+htable_text_to_utf8(const char *text)
+{
+	int			encoding = GetDatabaseEncoding();
+	Size		len = strlen(text);
+	Size		size = len * MAX_CONVERSION_GROWTH + 1;
+	unsigned char *out;
+	Oid			proc;
+
+	if (is_plain(text, len) || encoding == PG_UTF8 || encoding == PG_SQL_ASCII)
+		return pg_verify_mbstr(PG_UTF8, text, len, true) ? text : NULL;
+	proc = FindDefaultConversionProc(encoding, PG_UTF8);
+	out = palloc(size);
+	return OidIsValid(proc) &&
+		pg_do_encoding_conversion_buf(proc, encoding, PG_UTF8, (unsigned char *) text, len, out, size, true) == len ?
+		(char *) out : NULL;
+}
+
+const char *
 htable_text_to_server(const char *data, Size len, Size *server_len, HtableBadValue *bad)
 {
 	int			encoding;

@@ -29,7 +29,7 @@ typedef struct Remote
 {
 	HtableCatalogue *catalogue; /* NULL: Phoenix has none, or is not asked */
 	List	   *phoenix;		/* its tables there */
-	List	   *hbase;			/* names of HBase tables, sorted */
+	List	   *hbase;			/* names of HBase tables in UTF-8, sorted */
 	bool		has_namespace;
 } Remote;
 
@@ -126,10 +126,11 @@ local_name(const char *table_name)
 	return colon ? colon + 1 : table_name;
 }
 
-/* Declares one table by what a sample of its rows shows. */
+/* Declares one table by what a sample of its rows shows.  `stored_name` is in UTF-8. */
 static void
-import_sampled(HtableImport *import, const char *table_name)
+import_sampled(HtableImport *import, const char *stored_name)
 {
+	const char *table_name = htable_host_text(stored_name);
 	const char *what = psprintf("HBase table \"%s\"", table_name);
 	char	   *name = htable_import_name(import, local_name(table_name), what);
 	HtableSample *sample;
@@ -139,7 +140,13 @@ import_sampled(HtableImport *import, const char *table_name)
 
 	if (name == NULL)
 		return;
-	sample = htable_sample_make(import->connection, table_name, import->options, &err);
+	if (import->snapshot == NULL &&
+		htable_text_to_server(stored_name, strlen(stored_name), &(Size) {0}, &(HtableBadValue) {0}) == NULL)
+	{
+		htable_import_skip(what, "the database's encoding lacks a character of its name");
+		return;
+	}
+	sample = htable_sample_make(import->connection, stored_name, import->options, &err);
 	if (sample == NULL)
 	{
 		htable_import_skip(what, words_of(err.status));
@@ -182,8 +189,7 @@ list_namespace(HtableImport *import, const char *schema, List **names)
 		return false;
 	for (size_t i = 0; i < list->n; i++)
 	{
-		/* HBase takes ASCII only, but is not to be trusted */
-		char	   *name = htable_host_text(pnstrdup((const char *) list->names[i].data, list->names[i].len));
+		char	   *name = pnstrdup((const char *) list->names[i].data, list->names[i].len);
 
 		if (!htable_is_index_table_name(name))
 			*names = lappend(*names, name);
@@ -317,17 +323,18 @@ import_others(HtableImport *import, const Remote *remote)
 		owners = htable_catalogue_names(remote->catalogue);
 	foreach(lc, remote->hbase)
 	{
-		const HtablePhoenixTable *owner = owner_of(owners, lfirst(lc));
+		const char *table_name = htable_host_text(lfirst(lc));
+		const HtablePhoenixTable *owner = owner_of(owners, table_name);
 		MemoryContext caller;
 
 		if (owner != NULL)
 		{
 			if (owner->schema[0] != '\0' && strcmp(owner->schema, SYSTEM_SCHEMA) != 0 &&
 				!list_member_ptr(remote->phoenix, owner) &&
-				IsImportableForeignTable(local_name(lfirst(lc)), import->stmt))
+				IsImportableForeignTable(local_name(table_name), import->stmt))
 			{
 				schemas = list_append_unique(schemas, makeString(owner->schema));
-				import->offered = lappend(import->offered, pstrdup(local_name(lfirst(lc))));
+				import->offered = lappend(import->offered, pstrdup(local_name(table_name)));
 				elsewhere++;
 			}
 			continue;
@@ -377,7 +384,7 @@ static void
 import_snapshot(HtableImport *import)
 {
 	rc_bytes	table = rc_snapshot_about(rc_client_snapshot(htable_session_client(import->connection)))->table;
-	const char *table_name = htable_host_text(pnstrdup((const char *) table.data, table.len));
+	const char *table_name = pnstrdup((const char *) table.data, table.len);
 
 	omit_refused_families(import, table_name);
 	import_sampled(import, table_name);

@@ -327,7 +327,7 @@ read_only_reason(const HtablePhoenixTable *table)
 static int
 table_ttl(const Declarer *declarer)
 {
-	const char *table_name = declarer->table->hbase_name;
+	const char *table_name = (const char *) htable_mapping_name(declarer->table->hbase_name).data;
 	rc_error	err;
 	const HtableFamilies *families = htable_families_now(declarer->import->connection, table_name, 0, &err);
 
@@ -416,7 +416,7 @@ declare_table(Declarer *declarer, const char *name)
 	append_options(declarer, name, &sql);
 	appendStringInfoChar(&sql, ')');
 	htable_import_add(import, name, sql.data);
-	htable_phoenix_forget(import->connection, declarer->table->hbase_name);
+	htable_phoenix_forget(import->connection, (const char *) htable_mapping_name(declarer->table->hbase_name).data);
 }
 
 /*

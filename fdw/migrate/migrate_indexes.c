@@ -209,7 +209,8 @@ htable_check_declared_writer(Oid relid, bool is_indexed)
 {
 	const char *name = htable_migrate_get_option(relid, 0, "table_name");
 
-	name = name != NULL ? htable_mapping_table_name(name) : get_rel_name(relid);
+	name = name != NULL ? htable_mapping_table_name(name) :
+		(const char *) htable_mapping_name(get_rel_name(relid)).data;
 	htable_refuse_second_writer(relid, name);
 	if (is_indexed)
 		htable_exclude_other_writers(relid, name, false);

@@ -75,7 +75,14 @@ notice_key_column_pitfalls(const HtableMapping *mapping, HtableColumn *column)
 {
 	bool		is_deterministic = !OidIsValid(column->collation) || get_collation_isdeterministic(column->collation);
 
-	if (!htable_codec_gives_key_ranges(column->codec))
+	if (column->codec->may_lack_characters && !column->codec->canonical)
+		ereport(NOTICE,
+				(errmsg("key column \"%s\" of foreign table \"%s\" cannot be looked up",
+						column->name, mapping->relname),
+				 errdetail("In a database of encoding \"%s\", predicates on text do not narrow a scan.",
+						   GetDatabaseEncodingName()),
+				 errhint("Use a UTF8 database, or declare the column as bytea.")));
+	else if (!htable_codec_gives_key_ranges(column->codec))
 		notice_unsearchable_key(mapping, column);
 	else if (!is_deterministic ||
 			 (OidIsValid(column->collation) && !column->generated && !column->codec->equality_only &&

@@ -144,7 +144,8 @@ htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *
 										 HTABLE_NEWEST, 1, &seen) > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("cannot %s HBase table \"%s\" because it has uncommitted changes", action, table_name),
+				 errmsg("cannot %s HBase table \"%s\" because it has uncommitted changes",
+						action, htable_host_text(table_name)),
 				 errhint("End the transaction first.")));
 }
 

@@ -86,7 +86,8 @@ htable_loads_refuse(Oid serverid, const char *table_name, const char *action)
 	if (load != NULL && htable_temp_length(load->rows) > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("cannot %s HBase table \"%s\" because it has an uncommitted bulk load", action, table_name),
+				 errmsg("cannot %s HBase table \"%s\" because it has an uncommitted bulk load",
+						action, htable_host_text(table_name)),
 				 errhint("End the transaction first.")));
 }
 

@@ -118,7 +118,7 @@ require_matching_declaration(HtableConnection *connection, const HtableMapping *
 	if (result.why_not_writable != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot change Apache Phoenix's table \"%s\"", mapping->table_name),
+				 errmsg("cannot change Apache Phoenix's table \"%s\"", htable_host_text(mapping->table_name)),
 				 errdetail_internal("%s", result.why_not_writable)));
 	return entry;
 }

@@ -737,7 +737,7 @@ bool
 htable_catalogue_is_stored_in(const HtablePhoenixTable *table, const char *table_name)
 {
 	return table != NULL && (table->kind == HTABLE_PHOENIX_TABLE || table->view_type == HTABLE_PHOENIX_MAPPED) &&
-		strcmp(htable_catalogue_hbase_name(table), table_name) == 0;
+		strcmp(htable_catalogue_hbase_name(table), htable_host_text(table_name)) == 0;
 }
 
 /* PHYSICAL_TABLE_NAME comes first, since the target of a transformation stays in the catalog under its own name too. */
@@ -752,7 +752,7 @@ find_in_schema(HtableCatalogue *catalogue, const char *table_name, rc_bytes sche
 	foreach(lc, read_tables(catalogue, key_of_schema(schema), &column, 1))
 	{
 		table = lfirst(lc);
-		if (table->physical_name == NULL || strcmp(table->physical_name, name) != 0)
+		if (table->physical_name == NULL || strcmp(table->physical_name, htable_host_text(name)) != 0)
 			continue;
 		table = htable_catalogue_find(catalogue, table->key);
 		if (htable_catalogue_is_stored_in(table, table_name))

@@ -150,7 +150,7 @@ pathkey_is_part(PathKey *pathkey, RelOptInfo *rel, const HtableKeyPart *part, in
 static bool
 sorts_as_bytes(const HtableColumn *column)
 {
-	return column->codec->key_order == HTABLE_KEY_BYTES &&
+	return column->codec->key_order == HTABLE_KEY_BYTES && !column->codec->equality_only &&
 		(column->on_bad == HTABLE_ON_BAD_ERROR || column->typid == BYTEAOID);
 }
 

@@ -192,6 +192,8 @@ test_bytes(const HtableColumn *column, rc_compare op, rc_bytes value)
 static HtableTest *
 test_value(const HtableColumn *column, HtableCompare op, Datum value, Oid type)
 {
+	if (!htable_codec_can_store(column->codec, value))
+		return test_make(TEST_NOTHING, NULL);
 	value = htable_pushdown_own(column, &op, value, type);
 	if (column->codec->key_order == HTABLE_KEY_BYTES)
 		return test_bytes(column, wire_compare(op), htable_pushdown_bytes(column, value));
@@ -205,6 +207,8 @@ test_differs(const HtableColumn *column, Datum value, Oid type)
 	HtableRangeSet *equal;
 	List	   *tests = list_make1(test_value_exists(column));
 
+	if (!htable_codec_can_store(column->codec, value))
+		return linitial(tests);
 	if (column->codec->key_order == HTABLE_KEY_BYTES)
 		return test_bytes(column, RC_NOT_EQUAL, htable_pushdown_bytes(column, value));
 	equal = htable_pushdown_compare(column, HTABLE_EQ, value, type);

@@ -43,6 +43,8 @@ compare_ranges(const HtableKeyPart *part, HtableCompare op, Datum value, Oid typ
 	HtableKeyOrder order = part->column->codec->key_order;
 	HtableRangeSet *set;
 
+	if (!htable_codec_can_store(part->column->codec, value))
+		return htable_ranges_none();
 	if (part->narrow != NULL)
 		return htable_widened_compare(part, op, value, type);
 	value = htable_pushdown_own(part->column, &op, value, type);

@@ -279,7 +279,7 @@ explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 {
 	HtableScan *scan = node->fdw_state;
 
-	ExplainPropertyText("HBase Table", scan->desc.mapping->table_name, es);
+	ExplainPropertyText("HBase Table", htable_host_text(scan->desc.mapping->table_name), es);
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_CONNECTION, NULL, es);
 	explain_columns(scan, es);
 	explain_as_of(scan, es);

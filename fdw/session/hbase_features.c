@@ -88,7 +88,8 @@ notice_regions_on_old_servers(HtableConnection *connection, const char *table_na
 		lacking += !present[i];
 	if (lacking > 0)
 		ereport(NOTICE,
-				(errmsg("HBase table \"%s\" has regions on servers before HBase %s (%d of %d checked)", table_name,
+				(errmsg("HBase table \"%s\" has regions on servers before HBase %s (%d of %d checked)",
+						htable_host_text(table_name),
 						rc_capability_min_hbase_version(capability), lacking, n),
 				 errdetail_internal("%s", effect)));
 }

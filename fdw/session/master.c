@@ -163,7 +163,8 @@ warn_of_remains(const HtableTableChange *change, rc_stage stage, const char *tab
 	if (change->remains[stage] != NULL)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
-				 errmsg("HBase %s was left in an intermediate state", htable_host_subject(table_name)),
+				 errmsg("HBase %s was left in an intermediate state",
+						htable_host_subject(htable_host_text(table_name))),
 				 errdetail_internal("%s", change->remains[stage])));
 }
 

@@ -18,6 +18,7 @@
 #include "catalog/pg_foreign_server.h"
 #include "commands/defrem.h"
 #include "funcapi.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
 #include "utils/acl.h"
@@ -216,6 +217,25 @@ htable_session_begin(Oid userid)
 	return connection;
 }
 
+/*
+ * HBase replaces invalid UTF-8, so that different names would be one user.  A name that is valid UTF-8 is not
+ * converted, since roles belong to all databases and may have been created in a UTF8 one.
+ */
+static const char *
+user_name_in_utf8(const char *name)
+{
+	const char *converted;
+
+	if (name == NULL || pg_verify_mbstr(PG_UTF8, name, (int) strlen(name), true))
+		return name;
+	if ((converted = htable_text_to_utf8(name)) != NULL)
+		return converted;
+	ereport(WARNING,
+			(errmsg("the user name cannot be converted to UTF-8, so HBase may take other roles for the same user"),
+			 errhint("Set the option \"user\" of the user mapping.")));
+	return name;
+}
+
 /* A failed open leaves no context behind: it is a child of the caller's until it is whole. */
 HtableConnection *
 htable_session_open(HtableConnection *connection, HtableServerOptions *options, rc_config config, const char *subject)
@@ -229,7 +249,7 @@ htable_session_open(HtableConnection *connection, HtableServerOptions *options, 
 	config.bootstrap = options->bootstrap;
 	config.znode_parent = options->znode_parent;
 	config.hosts = options->hosts;
-	config.user = options->user;
+	config.user = user_name_in_utf8(options->user);
 	config.quorum_program = quorum_program;
 	config.connect_timeout = options->connect_timeout;
 	config.rpc_timeout = options->rpc_timeout;

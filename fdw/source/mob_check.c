@@ -84,7 +84,7 @@ htable_mob_check_end(const HtableScanDesc *desc)
 		if (family != NULL && family->is_mob)
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					 errmsg("HBase table \"%s\" was altered while it was read", mapping->table_name),
+					 errmsg("HBase table \"%s\" was altered while it was read", htable_host_text(mapping->table_name)),
 					 errdetail("Column family \"%s\" has become a MOB family, whose long values filters do not see.",
 							   htable_show_bytes((const char *) family->name.data, family->name.len)),
 					 errhint("Run the statement again.")));

@@ -94,7 +94,8 @@ report(const HtableMapping *mapping, const char *limits)
 		return;
 	ereport(refuse ? ERROR : WARNING,
 			(errcode(refuse ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
-			 errmsg("HBase table \"%s\" may no longer have the cells of that time", mapping->table_name),
+			 errmsg("HBase table \"%s\" may no longer have the cells of that time",
+					htable_host_text(mapping->table_name)),
 			 errdetail_internal("%s", limits),
 			 errhint("To accept possibly incomplete results, set the option \"past_reads\" to \"allow\".")));
 }

@@ -60,7 +60,7 @@ htable_phoenix_init_part(HtableKeyPart *part, const HtableMapping *mapping,
 		refuse_part(part, mapping, "A VARBINARY must be the last part, in ascending order.");
 
 	part->length = codec->width;
-	part->keeps_order = !codec->rough;
+	part->keeps_order = !codec->rough && !codec->equality_only;
 	if (codec->width > 0)
 		part->end = HTABLE_PART_WIDTH;
 	else if (mapping->nkeys == 1 && !codec->descending)

@@ -277,7 +277,7 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 
 	htable_explain_pushed(node, es);
 	if (es->verbose)
-		ExplainPropertyText("HBase Table", scan->desc.mapping->table_name, es);
+		ExplainPropertyText("HBase Table", htable_host_text(scan->desc.mapping->table_name), es);
 	htable_route_explain(direct->modify, es);
 	initStringInfo(&column);
 	htable_append_column(&column, direct->column->family, direct->column->qualifier);

@@ -123,7 +123,7 @@ htableExplainForeignModify(ModifyTableState *mtstate, ResultRelInfo *relinfo, Li
 	HtableModify *modify = relinfo->ri_FdwState;
 
 	if (es->verbose)
-		ExplainPropertyText("HBase Table", modify->mapping->table_name, es);
+		ExplainPropertyText("HBase Table", htable_host_text(modify->mapping->table_name), es);
 	htable_route_explain(modify, es);
 	if (modify->insert != NULL)
 		explain_insert(modify, es);
