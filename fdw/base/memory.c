@@ -32,6 +32,25 @@ htable_memory_host(MemoryContext context)
 }
 
 void
+htable_report_no_shared_memory(int elevel, const char *purpose)
+{
+	ereport(elevel,
+			(errcode(ERRCODE_OUT_OF_MEMORY),
+			 errmsg("could not get shared memory for %s", purpose),
+			 errhint("Enlarge /dev/shm, as with a container's \"shm_size\", or lower \"max_connections\".")));
+}
+
+void *
+htable_required_segment(const char *name, Size size, void (*init) (void *memory), const char *purpose)
+{
+	void	   *memory = compat_shared_segment(name, size, init);
+
+	if (memory == NULL)
+		htable_report_no_shared_memory(ERROR, purpose);
+	return memory;
+}
+
+void
 htable_at_reset(MemoryContext context, MemoryContextCallbackFunction function, void *arg)
 {
 	MemoryContextCallback *callback = MemoryContextAlloc(context, sizeof(MemoryContextCallback));

@@ -75,11 +75,8 @@ attach_account(void)
 
 	if (account != NULL)
 		return;
-	accounts = compat_shared_segment("htable_fdw budget", sizeof(Account) * MaxBackends, init_accounts);
-	if (accounts == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OUT_OF_MEMORY),
-				 errmsg("could not allocate shared memory for \"%s\"", HTABLE_BUDGET_SETTING_NAME)));
+	accounts = htable_required_segment("htable_fdw budget", sizeof(Account) * MaxBackends, init_accounts,
+									   "\"" HTABLE_BUDGET_SETTING_NAME "\"");
 	/* The PGPROCs of all backends and background workers come first. */
 	account = &accounts[leader - ProcGlobal->allProcs];
 }

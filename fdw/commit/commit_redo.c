@@ -60,8 +60,9 @@ htable_redo_begin(int64 rows, bool is_small)
 	LOCKTAG		database = htable_redo_database_lock(MyDatabaseId);
 	MemoryContext caller;
 
-	if (htable_redo_shared() == NULL || (running.table = htable_redo_open(RowExclusiveLock)) == NULL)
+	if ((running.table = htable_redo_open(RowExclusiveLock)) == NULL)
 		return false;
+	(void) htable_redo_require_shared();
 	(void) LockAcquire(&database, ShareLock, false, false);
 	running.context = AllocSetContextCreate(TopTransactionContext, "htable_fdw redo", ALLOCSET_DEFAULT_SIZES);
 	running.row_context = AllocSetContextCreate(running.context, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);

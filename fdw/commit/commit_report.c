@@ -30,6 +30,7 @@ static MemoryContext context = NULL;
 static ReportedRow *first;
 static ReportedRow **last;
 static int	nrows;
+static bool lacks_rows;			/* Memory was too short for some rows. */
 static Oid	role;				/* Role that ran the COMMIT. */
 
 PG_FUNCTION_INFO_V1(htable_last_commit);
@@ -43,6 +44,7 @@ htable_commit_report_reset(void)
 	first = NULL;
 	last = &first;
 	nrows = 0;
+	lacks_rows = false;
 	role = GetUserId();
 }
 
@@ -58,6 +60,7 @@ htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed
 	char	   *names = MemoryContextAllocExtended(context, strlen(server) + strlen(table) + 2, MCXT_ALLOC_NO_OOM);
 	char	   *table_name;
 
+	lacks_rows |= names == NULL;
 	if (names == NULL)
 		return;
 	strcpy(names, server);
@@ -68,6 +71,7 @@ htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed
 		ReportedRow *row = MemoryContextAllocExtended(context, offsetof(ReportedRow, key) + change->key.len,
 													  MCXT_ALLOC_NO_OOM);
 
+		lacks_rows |= row == NULL;
 		if (row == NULL)
 			return;
 		row->next = NULL;
@@ -102,6 +106,8 @@ htable_last_commit(PG_FUNCTION_ARGS)
 	/* Only members of the committing role may see its row keys, since a pooled session serves many roles. */
 	if (context != NULL && !has_privs_of_role(GetUserId(), role))
 		return (Datum) 0;
+	if (lacks_rows)
+		ereport(WARNING, (errmsg("the report lacks rows, because memory ran out during the commit")));
 	for (const ReportedRow *row = context != NULL ? first : NULL; row != NULL; row = row->next)
 	{
 		Datum		values[4] = {

@@ -8,7 +8,6 @@
 #include "pending.h"
 
 #include "common/hashfn.h"
-#include "utils/memutils.h"
 
 /* Number of times that are kept for each kind of event; far more than the tables that have one at the same moment. */
 #define SLOTS_PER_EVENT	16384
@@ -33,7 +32,7 @@ init_event_times(void *times)
 		pg_atomic_init_u64((pg_atomic_uint64 *) times + i, 0);
 }
 
-/* Without shared memory, a session knows only its own events.  Only the session's first call can raise an error. */
+/* Only the session's first call can raise an error. */
 static pg_atomic_uint64 *
 time_of_event(const char *table_name, rc_bytes key, HtableTableEvent event)
 {
@@ -41,9 +40,8 @@ time_of_event(const char *table_name, rc_bytes key, HtableTableEvent event)
 	uint32		hash = hash_bytes((const unsigned char *) table_name, (int) strlen(table_name));
 
 	if (times == NULL)
-		times = compat_shared_segment("htable_fdw_table_events", sizeof(*times) * NUM_SLOTS, init_event_times);
-	if (times == NULL)
-		init_event_times(times = MemoryContextAlloc(TopMemoryContext, sizeof(*times) * NUM_SLOTS));
+		times = htable_required_segment("htable_fdw_table_events", sizeof(*times) * NUM_SLOTS, init_event_times,
+										"the writers of HBase tables");
 	if (key.len > 0)
 		hash = hash_combine(hash, hash_bytes(key.data, (int) key.len));
 	return &times[event * SLOTS_PER_EVENT + hash % SLOTS_PER_EVENT];

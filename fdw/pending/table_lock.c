@@ -39,18 +39,16 @@ init_writer_start_counters(void *counters)
 		pg_atomic_init_u64((pg_atomic_uint64 *) counters + i, 1);
 }
 
-/* Adds to a table's epoch counter, and returns the new value; 0 if there is no shared memory. */
+/* Adds to a table's epoch counter, and returns the new value. */
 static uint64
 add_to_writer_start_counter(const LOCKTAG *tag, int amount)
 {
 	static pg_atomic_uint64 *counters = NULL;
 
 	if (counters == NULL)
-		counters = compat_shared_segment("htable_fdw_table_epochs",
-										 sizeof(pg_atomic_uint64) * NUM_WRITER_START_COUNTERS,
-										 init_writer_start_counters);
-	return counters != NULL ?
-		pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % NUM_WRITER_START_COUNTERS], amount) : 0;
+		counters = htable_required_segment("htable_fdw_table_epochs", sizeof(*counters) * NUM_WRITER_START_COUNTERS,
+										   init_writer_start_counters, "the writers of HBase tables");
+	return pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % NUM_WRITER_START_COUNTERS], amount);
 }
 
 uint64

@@ -34,7 +34,7 @@ typedef enum HtableStamp
 	HTABLE_STAMP_ALL_KEYS		/* Any row may have moved. */
 } HtableStamp;
 
-/* NULL before htable_write_clock, and without shared memory. */
+/* NULL before htable_write_clock. */
 static pg_atomic_uint64 *stamps = NULL;
 
 static void
@@ -48,8 +48,9 @@ uint64
 htable_write_clock(void)
 {
 	if (stamps == NULL)
-		stamps = compat_shared_segment("htable_fdw_write_stamps", sizeof(*stamps) * (CLOCK_SLOT + 1), init_stamps);
-	return stamps != NULL ? pg_atomic_add_fetch_u64(&stamps[CLOCK_SLOT], 0) : 0;
+		stamps = htable_required_segment("htable_fdw_write_stamps", sizeof(*stamps) * (CLOCK_SLOT + 1), init_stamps,
+										 "the writers of HBase tables");
+	return pg_atomic_add_fetch_u64(&stamps[CLOCK_SLOT], 0);
 }
 
 /* Returns one of the two slots of a stamp. */

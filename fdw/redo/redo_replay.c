@@ -282,7 +282,7 @@ htable_redo_worker_main(Datum database)
 	HtableRedoReplay replay = {htable_finisher_begin(database)};
 
 	/* A failure is recorded only by a process that has attached to the slots. */
-	(void) htable_redo_shared();
+	(void) htable_redo_require_shared();
 	if (replay.id != 0)
 		htable_redo_replay(&replay);
 	else

@@ -178,6 +178,14 @@ htable_redo_shared(void)
 	return shared;
 }
 
+HtableRedoShared *
+htable_redo_require_shared(void)
+{
+	if (htable_redo_shared() == NULL)
+		htable_report_no_shared_memory(ERROR, "the commits of exclusive tables");
+	return shared;
+}
+
 /* Has one of these tables an abandoned entry? */
 static bool
 has_abandoned_table(const HtableRedoKeys *keys)

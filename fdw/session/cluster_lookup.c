@@ -74,8 +74,11 @@ htable_cluster_of(HtableConnection *connection, const char *table_name)
 	HtableCluster *cluster = htable_host_cluster(htable_session_host(connection));
 	rc_error	err;
 
-	if (unlikely(cluster->id == 0 && !cluster->was_located) &&
-		htable_try_identify_cluster(connection, NULL, &err) == NULL)
+	if (likely(cluster->was_located))
+		return cluster;
+	if (!htable_cluster_ids_attach())
+		htable_report_no_shared_memory(ERROR, "row locks");
+	if (htable_try_identify_cluster(connection, NULL, &err) == NULL)
 		htable_raise(connection, table_name, &err);
 	cluster->was_located = true;
 	return cluster;

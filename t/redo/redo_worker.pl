@@ -74,6 +74,8 @@ strand_and_crash($pg->db, max_worker_processes => 0);
 $pg->session->do('SELECT');
 is($u->stored, 'debit', 'without a free process, a login does not contact HBase');
 is($pg->value("SELECT note FROM credit WHERE k = '$u->{key}'"), 'cut here', '... but a statement that needs the rows');
+like(messages_of($pg->session, 'TABLE debit'), qr/WARNING.*other databases.*max_worker_processes/s,
+	'... and each session learns that other databases were not searched');
 $pg->run('ALTER SYSTEM RESET max_worker_processes');
 $pg->stop;
 $pg->start;
