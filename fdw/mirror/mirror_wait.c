@@ -70,7 +70,7 @@ check_can_wait_for_mirror(Oid local)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot wait for mirror \"%s\" in this isolation level", get_rel_name(local)),
 				 errdetail("The transaction's snapshot would not show the rows that arrive."),
-				 errhint("Wait before the transaction begins, or use READ COMMITTED.")));
+				 errhint("Wait in a transaction that starts with BEGIN ISOLATION LEVEL READ COMMITTED.")));
 }
 
 static bool

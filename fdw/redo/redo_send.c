@@ -84,7 +84,8 @@ static bool
 is_refusal(const rc_error *error)
 {
 	return error->status == RC_SERVER_FINAL || error->status == RC_SERVER_IO || error->status == RC_FAMILY_MISSING ||
-		error->status == RC_ACCESS_DENIED || error->status == RC_QUOTA || error->status == RC_LOG_NEEDED;
+		error->status == RC_ACCESS_DENIED || error->status == RC_QUOTA || error->status == RC_LOG_NEEDED ||
+		error->status == RC_REQUEST_TOO_LARGE;
 }
 
 /* Takes the results of the actions that were not applied, and returns the worst outcome so far. */
@@ -188,8 +189,9 @@ htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const c
 	bool		is_answered = send_until_answered(sender, connection, table_name, item);
 
 	sender->skips_refused = !is_answered && is_refusal(&sender->error);
-	/* These two exceptions fail only their rows.  For isolated rows, region servers would log a stack trace each. */
+	/* These three errors fail only their rows.  For isolated rows, region servers would log a stack trace each. */
 	sender->isolates = sender->skips_refused && sender->error.status != RC_FAMILY_MISSING &&
+		sender->error.status != RC_REQUEST_TOO_LARGE &&
 		strstr(sender->error.java_class, "FailedSanityCheckException") == NULL;
 	if (sender->skips_refused)
 		is_answered = send_until_answered(sender, connection, table_name, item);
