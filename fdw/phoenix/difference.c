@@ -497,7 +497,7 @@ htable_phoenix_hash_declaration(const HtableMapping *mapping)
 	const HtableTableOptions *options = mapping->options;
 	int64		numbers[] = {
 		options->shape, options->encoding, options->key != NULL, options->salt_buckets, options->row_ttl,
-		mapping->key_prefix.len
+		mapping->key_prefix.len, options->phoenix_imported
 	};
 	uint64		hash = add_to_hash(0, (rc_bytes) {(const uint8_t *) numbers, sizeof(numbers)});
 

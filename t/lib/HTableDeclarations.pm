@@ -18,7 +18,8 @@ use Exporter 'import';
 use HTableUtils qw(chance pick);
 use List::Util qw(shuffle);
 
-our @EXPORT_OK = qw(random_declaration store_randomly store_key_part store_cell random_cell values_of literal_of
+our @EXPORT_OK = qw(locale_of_seed
+	random_declaration store_randomly store_key_part store_cell random_cell values_of literal_of
 	column_definition create_foreign create_parent create_twin restrict_to_release);
 
 # The type "small" needs this statement.
@@ -354,5 +355,8 @@ sub create_twin
 		if $declaration->{shape} eq 'row' && !$declaration->{has_equal_keys};
 	return "CREATE TABLE $name (" . join(', ', @list) . ')';
 }
+
+# Returns the language of a run's database; an empty one sorts by bytes.  The default seed has the commonest.
+sub locale_of_seed { my ($seed) = @_; return ('', 'en-US', 'da-DK')[ $seed % 3 ] }
 
 1;

@@ -45,12 +45,13 @@ sub free_port
 	return $port;
 }
 
-# Runs a program as PostgreSQL's OS user, and returns whether it succeeded.
+# Runs a program as PostgreSQL's OS user, and returns whether it succeeded.  `launcher` may wrap it.
 sub _program
 {
 	my ($self, @words) = @_;
 	unshift @words, 'setpriv', "--reuid=$ENV{PG_OS_USER}", '--regid=' . (getpwnam $ENV{PG_OS_USER})[3], '--init-groups'
 		if $> == 0;
+	unshift @words, @{ $self->{launcher} // [] };
 	return system('sh', '-c', 'cd "$0" && exec "$@" >>programs.log 2>&1 </dev/null', $self->{home}, @words) == 0;
 }
 
@@ -207,10 +208,10 @@ sub crash
 
 sub session
 {
-	my ($self, $database) = @_;
+	my ($self, $database, $role) = @_;
 	$database //= $self->{database};
 	my $db = eventually(sub {
-		DBI->connect("dbi:Pg:dbname=$database;host=$self->{home};port=5432", 'postgres', '',
+		DBI->connect("dbi:Pg:dbname=$database;host=$self->{home};port=5432", $role // 'postgres', '',
 			{ PrintError => 0, PrintWarn => 0, AutoInactiveDestroy => 1, pg_server_prepare => 0,
 				pg_placeholder_dollaronly => 1 });
 	}) or die "no session: $DBI::errstr\n";

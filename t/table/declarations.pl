@@ -2,7 +2,7 @@
 #
 # HTableTwinRun runs each random declaration.  A failure shows all its statements, and how to repeat it alone.
 #
-#	HTABLE_TEST_SEED			decides the declarations and statements
+#	HTABLE_TEST_SEED			decides the database's collation, the declarations and statements
 #	HTABLE_TEST_DECLARATIONS	how many declarations
 #	HTABLE_TEST_FIRST			the number of the first
 use strict;
@@ -11,7 +11,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableDeclarations qw(random_declaration);
+use HTableDeclarations qw(locale_of_seed random_declaration);
 use HTableLargeTables qw(enlarge);
 use HTableTest qw(how_many);
 use HTableTwinRun qw(prepare_database open_sessions foreign_session is_stamped families_of create_hbase_table
@@ -27,7 +27,7 @@ use constant { LARGE_EVERY => 11, LARGE_SCALE => 0.2 };
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $first = $ENV{HTABLE_TEST_FIRST} // 1;
 my $declarations = how_many('HTABLE_TEST_DECLARATIONS', 60, 1500);
-my $t = HTableTest->begin("declarations$seed");
+my $t = HTableTest->begin("declarations$seed", locale => locale_of_seed($seed));
 my %uses;
 
 # Returns an empty HBase table.  Creating one takes a second, so they are reused.  Explicit timestamps would be hidden

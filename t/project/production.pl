@@ -1,0 +1,115 @@
+# production.pl - the main features work together on servers with the settings of production.
+#
+# The database is English, has no schema "public", and keeps the extension outside search_path.  An ordinary role owns
+# the tables.  Each step has a new session, since the server ends idle ones.  Add new features to this story.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableProduction qw(start_production_servers production_htool);
+use HTableTest qw(release_is_before);
+use HTableUtils qw(outcome);
+use Test::More;
+
+my $t = HTableTest->begin('production', bare => 1);
+plan skip_all => 'its HBase is the default release, which needs a current client' if release_is_before('2.5');
+my ($pg, $quorum) = start_production_servers();
+
+# Runs statements as a role.  Returns the last one's result, or the first error.
+sub run_as
+{
+	my ($role, @statements) = @_;
+	my $db = $pg->session('app', $role);
+	my $result;
+	for (@statements)
+	{
+		$result = outcome($db, $_);
+		return "$result: " . $db->errstr if $result =~ /^SQLSTATE/;
+	}
+	return $result;
+}
+
+sub step
+{
+	my ($name, $role, $expected, @statements) = @_;
+	return like(run_as($role, @statements), ref $expected ? $expected : qr/^\Q$expected\E\z/, $name);
+}
+
+sub set_timestamp_limit
+{
+	return production_htool("attribute\tevent\thbase.hregion.keyvalue.timestamp.slop.millisecs\t$_[0]");
+}
+
+$pg->run('CREATE ROLE owner LOGIN', 'CREATE ROLE reader LOGIN IN ROLE owner',
+	'ALTER ROLE reader SET default_transaction_read_only = on',
+	"CREATE TABLESPACE space OWNER owner LOCATION '$pg->{home}/space'",
+	map({ "CREATE DATABASE $_ OWNER owner TEMPLATE template0" . $t->locale_clause('en-US') } qw(app restored)),
+	map {"ALTER DATABASE app SET $_"} 'default_tablespace = space', 'search_path = shop');
+$pg->session('app')->do(<<"SQL");
+DROP SCHEMA public; CREATE SCHEMA ext; CREATE SCHEMA shop AUTHORIZATION owner;
+CREATE EXTENSION htable_fdw SCHEMA ext;
+CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw
+	OPTIONS (quorum '$quorum', znode_parent '/hbase-unsecure', write_mode 'transaction');
+CREATE USER MAPPING FOR PUBLIC SERVER hbase;
+GRANT USAGE ON SCHEMA ext TO owner; GRANT USAGE ON FOREIGN SERVER hbase TO owner;
+GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA ext TO owner;
+SELECT ext.htable_create_table('hbase', 'stock', '["cf"]', '{k13,k16}')
+SQL
+
+# ---- a shared table ----
+
+step('a large COMMIT', owner => 32_012_000,
+	q{CREATE FOREIGN TABLE item (k text COLLATE "C", n int, v text) SERVER hbase
+		OPTIONS (table_name 'stock', key 'k', family 'cf')},
+	q{INSERT INTO item SELECT 'k' || 10000 + n, n, repeat(md5(n::text), 10) FROM generate_series(1, 8000) n},
+	'UPDATE item SET n = n + 1', q{SELECT ext.htable_flush('hbase', 'stock')}, 'SELECT sum(n) FROM item');
+step('an import', owner => 8000,
+	q{IMPORT FOREIGN SCHEMA "default" LIMIT TO (stock) FROM SERVER hbase INTO shop OPTIONS (types 'detect')},
+	'ANALYZE stock, item', 'SELECT count(v) FROM stock');
+step('a list of keys', reader => 2000,
+	q{SELECT count(v) FROM item WHERE k = ANY (ARRAY(SELECT 'k' || generate_series(10001, 18000, 4)))});
+step('a parallel scan', reader => 256_000,
+	map({"SET $_ = 0"} qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size)),
+	'SELECT sum(length(md5(v))) FROM item');
+step('a page joined to a local table', postgres => '17999; 18000',
+	q{CREATE TABLE price AS SELECT 'k' || n AS id, n AS cents FROM generate_series(1, 30000) n},
+	'ALTER TABLE price ADD PRIMARY KEY (id); ANALYZE price; SET htable_fdw.examined_rows_limit = 500',
+	'SELECT cents FROM stock LEFT JOIN price USING (id) ORDER BY stock.id DESC LIMIT 2');
+
+# ---- an exclusive table ----
+
+step('a move, and an upsert through a parent', owner => 3,
+	'CREATE TABLE event (id bigint PRIMARY KEY, at timestamptz, body text); CREATE INDEX ON event (at)',
+	q{INSERT INTO event SELECT n, timestamptz '2026-10-25' + n * interval '1 h', repeat('x', 3000)
+		FROM generate_series(1, 300) n},
+	q{SELECT ext.htable_move('event', 'hbase', 'event')}, q{SELECT ext.htable_add_parent('event')},
+	q{INSERT INTO event VALUES (1, '2026-10-26'), (301, '2026-10-26') ON CONFLICT (id) DO UPDATE SET at = excluded.at},
+	q{SELECT count(*) FROM event WHERE at = '2026-10-26'});
+step('the day on which clocks go back', reader => 25, q{SELECT count(*) FROM event WHERE at::date = '2026-11-01'});
+step("a COMMIT above HBase's limit on requests", owner => 1300,
+	q{INSERT INTO event SELECT n, '2020-01-01', repeat('x', 6000) FROM generate_series(1001, 2000) n},
+	'ANALYZE event', 'SELECT count(body) FROM event');
+set_timestamp_limit(-10**9);
+step('an unsent COMMIT', postgres => 1, 'INSERT INTO event VALUES (500), (501)',
+	'SELECT count(*) FROM ext.htable_incomplete_commits');
+set_timestamp_limit(2000);
+step('... arrives', reader => 1303, 'SELECT count(*) FROM event');
+
+# ---- copies ----
+
+step('a mirror', postgres => 2000, q{SELECT ext.htable_mirror('item', 'item_here')},
+	q{UPDATE item SET n = -1 WHERE k <= 'k12000'}, 'BEGIN ISOLATION LEVEL READ COMMITTED',
+	q{SELECT ext.htable_mirror_wait('item_here', '55 s')}, 'SELECT count(*) FROM item_here WHERE n = -1');
+ok($pg->shell('pg_dump -Fc -f dump app; PGOPTIONS=--htable_fdw.read_only=on pg_restore -d restored dump'),
+	'a dump is restored') or diag $pg->printed;
+is(outcome($pg->session('restored'), q{SELECT count(*) FROM shop.event WHERE at = '2026-10-26'}), 3, '... and read');
+step('the end of the mirror', postgres => '', q{SELECT ext.htable_mirror_end('item_here')});
+step('moving back', owner => 1303, map({"SELECT ext.htable_$_('event')"} qw(remove_parent move_back)),
+	'SELECT count(*) FROM event');
+
+# The replication peer ends with this HBase.
+$pg->stop;
+$pg->shell('rm -f data/htable_fdw.peer');
+done_testing();
