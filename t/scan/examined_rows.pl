@@ -157,6 +157,7 @@ my @heavy = (
 	'SELECT * FROM big WHERE c = -1 ORDER BY k DESC LIMIT 1', q{SELECT k FROM big WHERE k LIKE '%x'},
 	q{SELECT count(n) FROM big WHERE k >= 'a'}, 'SELECT n FROM big LIMIT 1000000000', 'SELECT * FROM two WHERE c = -1',
 	'SELECT * FROM two WHERE x = -1 OR c = -1 LIMIT 1', q{SELECT * FROM cells WHERE q = 'none'},
+	'SELECT k, rare FROM big WHERE rare IS NOT NULL ORDER BY k DESC LIMIT 1',
 	q{SELECT * FROM cells WHERE q > 'zz'}, 'SELECT * FROM parts WHERE c = -1',
 	'SELECT k FROM big WHERE at > 1000 - 1 AND c = -1', 'SELECT * FROM atomic WHERE c = -1',
 	'SELECT count(n) FROM big WHERE k = ANY (keys(1, 200000, 2))',
@@ -201,6 +202,19 @@ sub result_of
 	$db->do("SET LOCAL $SETTING = $limit; $settings");
 	return eval { join ';', map { join '|', map { $_ // '' } @$_ } @{ $db->selectall_arrayref($sql) } } // $db->state;
 }
+
+sub calls_of
+{
+	my ($sql, $limit) = @_;
+	my $calls = sub { $db->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()') };
+	my $before = $calls->();
+	measured(sub { result_of("$serial $sql", $limit) });
+	return $calls->() - $before;
+}
+
+cmp_ok(calls_of($_, 10**8), '<=', 1.5 * calls_of($_, -1) + 5, "a distant budget adds few RPCs to $_")
+	for 'SELECT count(n) FROM big', q{SELECT count(n) FROM texts WHERE c = '7'},
+	'SELECT sum(part(i)) FROM generate_series(1, 30) AS i';
 
 my $most = 0;
 for my $statement (@heavy)

@@ -24,10 +24,37 @@ sub checks
 		{ name => 'memory over a scan', tables => ['bench'], work => \&memory },
 		{ name => 'four times the rows', tables => [ 'bench', 'bench_quarter' ], work => \&growth },
 		{ name => '64 regions', tables => [ 'bench', 'bench_64' ], work => \&many_regions },
+		{ name => 'under a budget', tables => ['bench'], work => \&budget },
 		{ name => 'ANALYZE', tables => ['bench'], far => 1, work => \&analyze },
 		{ name => 'two foreign partitions', tables => [ 'bench_low', 'bench_high' ], far => 1,
 			work => \&partitions },
 		{ name => 'planning an OR of 800 ranges', tables => ['bench'], work => \&planning });
+}
+
+# The queries of the comparisons, under a budget of twice the table's rows and without one, in turns.
+sub budget
+{
+	my ($run) = @_;
+	my ($side, @results) = Bench::Fdw->connect('near');
+	my $point = { sql => 'SELECT * FROM t WHERE id = $1', bind => ['r000000007'], times => 2000 };
+	for my $row (grep { $_->{name} !~ /5 000/ } Bench::Rows::comparisons('near', $run->{rows}, []))
+	{
+		my $work = $row->{sides}[1]{sql} ? $row->{sides}[1] : $point;
+		my @ratios;
+		for my $round (0 .. $run->{rounds} + 1)
+		{
+			my @ms;
+			for my $is_limited ($round % 2, 1 - $round % 2)
+			{
+				$side->db->do('SET htable_fdw.examined_rows_limit = ' . ($is_limited ? 2 * $run->{rows} : -1));
+				($ms[$is_limited]) = $side->perform($work);
+			}
+			push @ratios, $ms[1] / $ms[0] if $round > 1;
+		}
+		push @results, { name => "under a budget, $row->{name}", value => median(@ratios), unit => 'times as long' };
+	}
+	$side->db->disconnect;
+	return @results;
 }
 
 sub one_region
