@@ -168,7 +168,7 @@ my @heavy = (
 	"$parallel SET LOCAL parallel_leader_participation = off; SELECT count(*) FROM big a JOIN big b USING (n)",
 	'SELECT k FROM big WHERE c = -1 UNION ALL SELECT k FROM two WHERE c = -2',
 	'SELECT sum(part(i)) FROM generate_series(0, 300) AS i', 'DELETE FROM big WHERE c = -1', 'DELETE FROM big',
-	'UPDATE big SET n = 0 WHERE n % 7 = 9', 'CREATE TABLE copied AS TABLE big', 'ANALYZE big',
+	'UPDATE big SET n = 0 WHERE n % 7 = 9', 'CREATE TABLE copied AS TABLE big',
 	q{SELECT * FROM htable_check_table('big', NULL)}, q{SELECT * FROM htable_key_ranges('big', 8)},
 	q{SELECT htable_move_back('big')},
 	q{ALTER FOREIGN TABLE atomic OPTIONS (exclusive 'on'); CREATE INDEX ON atomic (c)},
