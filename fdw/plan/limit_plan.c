@@ -37,7 +37,7 @@ htable_passes_rows_on(const Query *query)
 }
 
 bool
-htable_is_page_of_keys(PlannerInfo *root, RelOptInfo *rel)
+htable_has_only_key_quals(const RelOptInfo *rel)
 {
 	const HtableClause *clauses = ((HtableRelInfo *) rel->fdw_private)->restrictions.clauses;
 
@@ -46,7 +46,14 @@ htable_is_page_of_keys(PlannerInfo *root, RelOptInfo *rel)
 		if (clauses[i].state != HTABLE_CLAUSE_EXACT || clauses[i].target != HTABLE_TARGET_KEY)
 			return false;
 	}
-	return root->parse->limitCount != NULL && htable_is_all_of_query(root, rel) && htable_passes_rows_on(root->parse);
+	return true;
+}
+
+bool
+htable_is_page_of_keys(PlannerInfo *root, RelOptInfo *rel)
+{
+	return root->parse->limitCount != NULL && htable_has_only_key_quals(rel) && htable_is_all_of_query(root, rel) &&
+		htable_passes_rows_on(root->parse);
 }
 
 /*

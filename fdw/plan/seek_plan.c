@@ -103,7 +103,7 @@ cost_of_seeking_all_groups(const Path *path, double groups, int reads)
 /* Stores the seek parameters in the path's fdw_private, in the order of HtableSeekPlanItem. */
 static void
 store_seek_params_in_path(ForeignPath *path, List *promised, const HtableFirstRows *rows, double count, double trial,
-						  double budget)
+						  double budget, double rows_read)
 {
 	lthird(path->fdw_private) =
 		list_concat(list_make5(list_union_int(promised, rows->within.signed_parts), makeInteger(list_length(promised)),
@@ -111,7 +111,9 @@ store_seek_params_in_path(ForeignPath *path, List *promised, const HtableFirstRo
 							   makeInteger((int) Min(trial, PG_INT32_MAX))),
 					list_make5(makeInteger((int) Min(budget, PG_INT32_MAX)), makeBoolean(rows->both_ends),
 							   makeBoolean(rows->with_ties), makeInteger((int) Max(count, HTABLE_SHORT_READ)),
-							   rows->count != NULL ? list_make2(rows->count, rows->offset) : NIL));
+							   makeInteger((int) Min(rows_read, PG_INT32_MAX))));
+	lthird(path->fdw_private) = lappend(lthird(path->fdw_private),
+										rows->count != NULL ? list_make2(rows->count, rows->offset) : NIL);
 }
 
 List *
@@ -135,7 +137,7 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 	/* With several key prefixes, probing for them may read each row a second time. */
 	if (estimate_distinct_key_prefixes(root, path->path.parent, llast_int(signed_parts), false) > 1)
 		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
-	store_seek_params_in_path(path, signed_parts, &(HtableFirstRows) {0}, 0, -1, 0);
+	store_seek_params_in_path(path, signed_parts, &(HtableFirstRows) {0}, 0, -1, 0, 0);
 }
 
 static double
@@ -146,19 +148,6 @@ estimate_count(PlannerInfo *root, Node *count, double if_absent)
 	if (value == NULL || !IsA(value, Const))
 		return value == NULL ? if_absent : DEFAULT_ROWS_PER_GROUP;
 	return value->constisnull ? if_absent : Min(Max(DatumGetInt64(value->constvalue), if_absent), PG_INT32_MAX / 2);
-}
-
-/*
- * Estimates over which share of the rows that fail a filter the seeks step backward, given the needed share of the
- * matches.  Those of any filter may be adjacent, and are then halfway on average.  Queries for one row of each group
- * are judged by statistics alone.
- */
-static double
-share_of_rejected_rows_passed(PlannerInfo *root, const RelOptInfo *rel, const HtableFirstRows *rows, double needed)
-{
-	if (!rows->both_ends && (root->parse->groupClause != NIL || root->parse->hasDistinctOn))
-		return ((const HtableRelInfo *) rel->fdw_private)->analyzed ? Min(needed, 1) : 0;
-	return Min(Max(needed, 0.5), 1);
 }
 
 void
@@ -182,6 +171,7 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	double		trial = is_guess ? Max(affordable, short_trial) : -1;
 	bool		must_stay_reversed = boolVal(linitial(path->fdw_private)) && path->path.pathkeys != NIL;
 	double		most_groups = groups;
+	double		rows_read = htable_cost_rows_read(root, rel, &info->restrictions);
 
 	/*
 	 * If seeking pays only where key parts depend on each other, a short trial finds out whether they do.  If they do
@@ -197,19 +187,19 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 		if (must_stay_reversed)
 			path->path.pathkeys = promised = NIL;
 	}
+	/* So must a scan that rejects too many rows. */
+	if (must_stay_reversed && htable_takes_whole(root) &&
+		(!htable_has_only_key_quals(rel) || info->mapping->row_ttl > 0))
+		path->path.pathkeys = promised = NIL;
 	store_seek_params_in_path(path, promised, rows, count, trial,
 							  Max(MAX_ACTUAL_TO_ESTIMATED_READS * groups * reads + EXTRA_READS_ALLOWED_FOR_DISTINCT,
-								  affordable));
+								  affordable), rows_read);
 	/* If the groups are guessed, so is their share of needed rows, and the scan's trial limits the loss. */
 	if (is_guess)
 		count = 1 + (count - 1) * Min(TRIAL_SEEKS / groups, 1);
 	path->path.startup_cost = startup;
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads * passes) +
-		all_rows * Min(groups * count * passes / path->path.rows, 1) +
+		all_rows * Min(groups * count * passes / (info->analyzed ? path->path.rows : rows_read), 1) +
 		steps_back * (is_guess ? Min(groups, TRIAL_SEEKS) : groups);
-	if (rows->within.reversed)
-		path->path.total_cost += share_of_rejected_rows_passed(root, rel, rows, groups * count / path->path.rows) *
-			HTABLE_REVERSE_STEP_ROWS * info->row.read *
-			Max(htable_cost_rows_read(root, rel, &info->restrictions) - path->path.rows, 0);
 	path->path.rows = Min(path->path.rows, clamp_row_est(most_groups * count * passes));
 }

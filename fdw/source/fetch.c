@@ -282,3 +282,47 @@ htable_fetch_source_prefetch(HtableSource *source)
 {
 	htable_fetch_ahead(&((HtableFetchSource *) source)->fetch);
 }
+
+/* ---- reads of keys alone ---- */
+
+void
+htable_fill_key_read(rc_read *read, HtableConnection *connection, const HtableMapping *mapping, HtableRangeSet *ranges,
+					 const rc_read *like)
+{
+	if (read->any_order)
+		ranges = htable_salt_ranges(mapping, ranges);
+	else
+		read->salt_buckets = mapping->options->salt_buckets;
+	read->table = htable_text_bytes(mapping->table_name);
+	read->ranges = htable_fetch_ranges(ranges);
+	read->nranges = ranges->nranges;
+	read->time_to = PG_INT64_MAX;
+	read->max_versions = 1;
+	read->cache_blocks = read->whole = read->small_rows = read->references = read->may_reopen = true;
+	read->charge = like->charge;
+	read->filter_ranges = like->filter_ranges;
+	read->scan_window = like->scan_window;
+	read->scan_concurrency = like->scan_concurrency;
+	read->fetch_bytes = like->fetch_bytes;
+	htable_columnset_families(read, mapping);
+	read->filter = read->raw ? htable_fetch_no_values_filter(connection) : htable_fetch_key_filter(connection);
+}
+
+rc_bytes
+htable_find_nth_key(HtableScanDesc *desc, HtableRangeSet *ranges, rc_read read, const rc_read *like)
+{
+	rc_bytes	key = {NULL, 0};
+	HtableFetch *fetch;
+	const rc_row *row;
+
+	htable_fill_key_read(&read, desc->connection, desc->mapping, ranges, like);
+	fetch = htable_fetch_make(desc->connection, desc->mapping->table_name, &read);
+	fetch->total = &desc->counters.stats;
+	for (uint64 n = 1; (row = htable_fetch_next(fetch)) != NULL; n++)
+	{
+		if (n == read.limit)
+			key = htable_bytes_copy(htable_salt_skip(desc->mapping, row->key));
+	}
+	htable_fetch_close(fetch, false);
+	return key;
+}

@@ -148,35 +148,6 @@ htable_index_key_for_row(const HtableScanDesc *desc, const TupleTableSlot *slot,
 
 /* ---- candidates ---- */
 
-/* Opens stage->fetch for the keys in unsalted ranges of the table or of an index.  `read` has the other settings. */
-static void
-open_key_scanner(IndexStage *stage, const HtableRequest *request, const HtableMapping *mapping, HtableRangeSet *ranges,
-				 rc_read read)
-{
-	HtableScanDesc *desc = stage->source.desc;
-
-	if (read.any_order)
-		ranges = htable_salt_ranges(mapping, ranges);
-	else
-		read.salt_buckets = mapping->options->salt_buckets;
-	read.table = htable_text_bytes(mapping->table_name);
-	read.ranges = htable_fetch_ranges(ranges);
-	read.nranges = ranges->nranges;
-	read.time_to = PG_INT64_MAX;
-	read.max_versions = 1;
-	read.cache_blocks = read.whole = read.small_rows = read.references = read.may_reopen = true;
-	read.charge = request->read.charge;
-	read.filter_ranges = request->read.filter_ranges;
-	read.scan_window = request->read.scan_window;
-	read.scan_concurrency = request->read.scan_concurrency;
-	read.fetch_bytes = request->read.fetch_bytes;
-	htable_columnset_families(&read, mapping);
-	read.filter = read.raw ? htable_fetch_no_values_filter(desc->connection) :
-		htable_fetch_key_filter(desc->connection);
-	stage->fetch = (HtableFetch) {desc->connection, mapping->table_name, &desc->counters.stats};
-	htable_fetch_open(&stage->fetch, &read);
-}
-
 /* Do delete markers older than `time` hide all cells of the index entry?  A family's markers precede its cells. */
 static bool
 index_entry_deleted_before(const rc_row *entry, int64 time)
@@ -338,11 +309,16 @@ search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 	search->keys = palloc_array(rc_range, search->capacity);
 	if (ranges->nranges > 0)
 	{
-		open_key_scanner(stage, request, search->index->entries, ranges, (rc_read) {
+		HtableScanDesc *desc = stage->source.desc;
+		rc_read		read = {
 			.raw = request->entries != NULL || !boolVal(list_nth(search->planned, HTABLE_INDEX_IS_FIXED)),
 			.any_order = search->batch == NULL,.reversed = search->batch != NULL && search->batch->reversed,
 			.limit = search->limit
-		});
+		};
+
+		htable_fill_key_read(&read, desc->connection, search->index->entries, ranges, &request->read);
+		stage->fetch = (HtableFetch) {desc->connection, search->index->entries->table_name, &desc->counters.stats};
+		htable_fetch_open(&stage->fetch, &read);
 		obstacle = collect_row_keys_of_entries(stage, search);
 		htable_fetch_close(&stage->fetch, false);
 		if (obstacle == NULL && search->index->definition != NULL && !add_uncommitted_row_keys(search, ranges))
@@ -381,30 +357,13 @@ find_smaller_index(IndexStage *stage, const HtableRequest *request, IndexSearch 
 	return false;
 }
 
-/* Returns the unsalted key of row number read.limit in the request's own key ranges; empty if they have fewer rows. */
-static rc_bytes
-find_nth_key(IndexStage *stage, const HtableRequest *request, rc_read read)
-{
-	const HtableMapping *mapping = stage->source.desc->mapping;
-	rc_bytes	key = {NULL, 0};
-	const rc_row *row;
-
-	open_key_scanner(stage, request, mapping, request->ranges, read);
-	for (uint64 n = 1; (row = htable_fetch_next(&stage->fetch)) != NULL; n++)
-	{
-		if (n == read.limit)
-			key = htable_bytes_copy(htable_salt_skip(mapping, row->key));
-	}
-	htable_fetch_close(&stage->fetch, false);
-	return key;
-}
-
 /* Do the request's own key ranges have fewer than `limit` rows? */
 static bool
 key_ranges_are_smaller(IndexStage *stage, const HtableRequest *request, int64 limit)
 {
 	return !htable_pushdown_is_all(request->ranges, stage->source.desc->mapping) &&
-		find_nth_key(stage, request, (rc_read) {.any_order = true,.limit = limit}).len == 0;
+		htable_find_nth_key(stage->source.desc, request->ranges, (rc_read) {.any_order = true,.limit = limit},
+							&request->read).len == 0;
 }
 
 /* Narrows the read to the next slice of the table, and keeps the other keys in stage->rest. */
@@ -412,7 +371,8 @@ static void
 restrict_read_to_slice(IndexStage *stage, HtableRequest *request)
 {
 	bool		reversed = request->read.reversed;
-	rc_bytes	last = find_nth_key(stage, request, (rc_read) {.reversed = reversed,.limit = stage->slice_rows});
+	rc_bytes	last = htable_find_nth_key(stage->source.desc, request->ranges,
+										   (rc_read) {.reversed = reversed,.limit = stage->slice_rows}, &request->read);
 
 	if (last.len == 0)
 		return;

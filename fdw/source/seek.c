@@ -12,7 +12,11 @@
  * that it does not need, so the stage may give up and return all remaining rows.  For both ends of the groups it makes
  * two passes, which may return a row twice.
  *
- * Every read goes through the stages below, so probes also see the changes of the transaction.
+ * A step backward is costly, so a reversed pass also gives up when it has rejected too many rows.  A server's filter
+ * would hide those.  Small rows are therefore tested here.  Others keep their filter, and are read in slices whose
+ * keys have been counted.
+ *
+ * Every other read goes through the stages below, so probes also see the changes of the transaction.
  */
 #include "source.h"
 
@@ -27,6 +31,20 @@
 
 /* Groups are too small for seeking if the rows that cost as much as one seek belong to this many. */
 #define MIN_SMALL_GROUPS	3
+
+/* Share of the rows that a reversed pass may reject.  That costs about a quarter of a filtered forward scan. */
+#define MAX_SHARE_OF_REJECTED_ROWS	0.005
+
+/* Steps backward that cost as much as one more read.  Each needed row also allows this many rejections. */
+#define SPARE_ROWS	(HTABLE_READ_COST_IN_ROWS / HTABLE_REVERSE_STEP_ROWS)
+
+/* How a reversed pass over groups learns of the rows that HBase or the client would omit. */
+typedef enum RejectionCounting
+{
+	NOTHING_IS_HIDDEN,
+	TEST_ROWS_HERE,
+	READ_IN_SLICES
+} RejectionCounting;
 
 /* An interval of keys that is still to be read, as far as the request's ranges cover it. */
 typedef struct UnreadKeyInterval
@@ -66,6 +84,13 @@ typedef struct SeekStage
 	bool		with_ties;
 	CurrentGroup group;
 	HtableRangeSet *second_pass;	/* Keys that remain to be read in the other direction, or NULL. */
+
+	RejectionCounting counting;
+	int64		rejections_left;	/* Rows that may still fail the quals before the stage gives up skipping groups. */
+	int64		rejected;		/* Rows that have failed since a group was last completed. */
+	double		usual_rejected; /* Moving average of that number. */
+	rc_read		acceptance;		/* For TEST_ROWS_HERE; only `accept` and its context are used. */
+	HtableBytes slice_end;		/* For READ_IN_SLICES: the last key of the current read; empty if it has no bound. */
 
 	/* Two contexts, swapped before each read; [0] has the key intervals and the current read. */
 	MemoryContext contexts[2];
@@ -134,12 +159,55 @@ open_input_for_ranges(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
 	HtableRequest request = seek->request;
 	List	   *later = seek->second_pass != NULL ? list_make1(seek->second_pass) : NIL;
 
-	for (int i = 0; i < seek->npieces - (request.is_forward ? 0 : 1); i++)
+	for (int i = 0; i < seek->npieces - (request.is_forward || seek->slice_end.len > 0 ? 0 : 1); i++)
 		later = lappend(later, seek->pieces[i].keys);
 	request.later = htable_ranges_intersect(request.ranges, htable_ranges_union(later));
 	request.ranges = ranges;
 	request.limit = limit;
+	if (seek->counting == TEST_ROWS_HERE)
+	{
+		request.shows_all_rows = true;
+		request.conds = request.sent_conds = NIL;
+		request.test = NULL;
+		/* The scan node tests the times of rows in any case. */
+		request.by_time = false;
+	}
 	return htable_source_open(seek->source.input, &request);
+}
+
+/* Returns the part of the ranges that the next read covers. */
+static HtableRangeSet *
+next_slice(SeekStage *seek, HtableRangeSet *ranges)
+{
+	rc_read		settings = {.charge = htable_budget(),.scan_concurrency = 1};
+
+	seek->slice_end.len = 0;
+	if (seek->counting == READ_IN_SLICES && ranges->nranges > 0)
+		seek->slice_end = htable_find_nth_key(seek->source.desc, ranges,
+											  (rc_read) {.reversed = true,.limit = seek->batch}, &settings);
+	return seek->slice_end.len == 0 ? ranges :
+		htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GE, seek->slice_end));
+}
+
+/* Drops the keys of a read that has come to its end. */
+static void
+drop_exhausted_keys(SeekStage *seek)
+{
+	MemoryContext caller;
+
+	if (seek->slice_end.len == 0)
+	{
+		seek->npieces--;
+		return;
+	}
+	caller = MemoryContextSwitchTo(seek->contexts[0]);
+	top_key_interval(seek)->keys = keys_after_range(seek, top_key_interval(seek)->keys,
+													htable_ranges_point(seek->slice_end)->ranges);
+	MemoryContextSwitchTo(caller);
+	seek->rejected += seek->batch;
+	/* The keys of a slice are passed twice. */
+	seek->rejections_left -= 2 * seek->batch;
+	seek->batch = Max(Min(2 * seek->batch + SPARE_ROWS, seek->rejections_left / 2), seek->needed + seek->with_ties);
 }
 
 /* ---- the order of signed parts ---- */
@@ -242,9 +310,9 @@ split_top_interval_by_sign(SeekStage *seek, HtableRangeSet *ranges)
 
 	/* The stack has at most two key intervals for each signed key part, which is what seek_stage_open allocates. */
 	Assert(seek->npieces <= 1 + 2 * whole.level);
-	if (head == NULL && !buffer_complete_key_prefixes(seek, ranges, nparts, &key))
+	if (head == NULL && !buffer_complete_key_prefixes(seek, next_slice(seek, ranges), nparts, &key))
 	{
-		seek->npieces--;
+		drop_exhausted_keys(seek);
 		return;
 	}
 	if (head == NULL && (head = htable_pushdown_head(seek->source.desc->mapping, key, nparts)) == NULL)
@@ -310,6 +378,7 @@ stop_skipping_distinct_groups(SeekStage *seek)
 	const List *planned = htable_plan_item(seek->source.desc, HTABLE_PRIVATE_SEEK);
 
 	seek->group_parts = 0;
+	seek->counting = NOTHING_IS_HIDDEN;
 	seek->nsigned_parts = intVal(list_nth(planned, HTABLE_SEEK_PROMISED));
 	seek->request.is_forward |= seek->reversed && !boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED));
 	/* All remaining rows are returned now, so only the groups before them need the second pass. */
@@ -347,6 +416,19 @@ completes_group(SeekStage *seek, bool has_passed)
 	return group->passed >= seek->needed;
 }
 
+/* Groups tend to be alike, so the first read of a group depends on the earlier groups. */
+static int64
+rows_of_next_read(SeekStage *seek, bool ends_group)
+{
+	if (!seek->reversed)
+		return ends_group ? seek->batch / 2 : Min(seek->batch * 2, MAX_ROWS_PER_DISTINCT_READ);
+	if (!ends_group)
+		return Min(Min(Max(seek->batch * 2, SPARE_ROWS), seek->rejections_left), MAX_ROWS_PER_DISTINCT_READ);
+	seek->usual_rejected = (2 * seek->usual_rejected + seek->rejected) / 3;
+	seek->rejected = 0;
+	return seek->needed + seek->with_ties + (int64) (seek->usual_rejected + 0.5);
+}
+
 /* Ends the current read, and drops the keys up to its last row, or to the end of that row's group. */
 static void
 close_input_and_advance_key_range(SeekStage *seek, bool ends_group)
@@ -363,13 +445,38 @@ close_input_and_advance_key_range(SeekStage *seek, bool ends_group)
 		if (htable_ranges_intersect(seek->pieces[i].keys, seek->group.keys)->nranges > 0)
 			seek->pieces[i].keys = keys_after_range(seek, seek->pieces[i].keys, seek->group.keys->ranges);
 	}
-	/* Groups tend to be alike, so the next group starts with half the row limit of this group's last read. */
-	seek->batch = Max(ends_group ? seek->batch / 2 : Min(seek->batch * 2, MAX_ROWS_PER_DISTINCT_READ),
-					  seek->needed + seek->with_ties);
+	seek->batch = Max(rows_of_next_read(seek, ends_group), seek->needed + seek->with_ties);
 	MemoryContextSwitchTo(caller);
 }
 
 /* ---- the stage ---- */
+
+static RejectionCounting
+way_to_count_rejections(const SeekStage *seek)
+{
+	const HtableScanDesc *desc = seek->source.desc;
+
+	if (seek->request.test == NULL && seek->request.time_from <= 0 && desc->mapping->row_ttl == 0 &&
+		intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER)) != HTABLE_MARKER_CLAUSE)
+		return NOTHING_IS_HIDDEN;
+	return desc->mapping->options->shape == HTABLE_SHAPE_ROW &&
+		intVal(htable_plan_item(desc, HTABLE_PRIVATE_ROW_BYTES)) < HTABLE_MIN_BYTES_OF_LARGE_VALUES ?
+		TEST_ROWS_HERE : READ_IN_SLICES;
+}
+
+/* Rejections count only if the stage can turn to a forward scan, and if the statement's budget allows that. */
+static void
+begin_counting_rejections(SeekStage *seek, const List *planned)
+{
+	int			rows = intVal(list_nth(planned, HTABLE_SEEK_ROWS));
+	bool		counts = seek->reversed && seek->group_parts > 0 &&
+		!boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED)) &&
+		(htable_examined_rows_limit < 0 || rows < htable_examined_rows_limit);
+
+	seek->counting = counts ? way_to_count_rejections(seek) : NOTHING_IS_HIDDEN;
+	seek->rejections_left = counts ? MAX_SHARE_OF_REJECTED_ROWS * rows + HTABLE_READ_COST_IN_ROWS : PG_INT64_MAX / 2;
+	seek->rejected = 0;
+}
 
 /* Begins a pass over these keys.  If a second pass remains, this one runs forward, against the plan's direction. */
 static void
@@ -387,6 +494,7 @@ begin_pass(SeekStage *seek, HtableRangeSet *keys, HtableRangeSet *second_pass)
 	seek->batch = seek->needed + seek->with_ties;
 	seek->reads_left_to_skip = seek->needed > 0 ? intVal(list_nth(planned, HTABLE_SEEK_BUDGET)) : 0;
 	seek->trial_seeks_left = intVal(list_nth(planned, HTABLE_SEEK_TRIAL));
+	begin_counting_rejections(seek, planned);
 	/* Each read also fetches one extra row for each uncommitted change. */
 	if (desc->pending != NULL)
 		seek->reads_left_to_skip /= 1 + htable_count_changed_rows(desc->pending) / HTABLE_READ_COST_IN_ROWS;
@@ -412,7 +520,7 @@ open_next_key_interval(SeekStage *seek)
 		swap_read_memory_contexts(seek);
 		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top_key_interval(seek)->keys));
 		if (ranges->nranges > 0 && seek->group_parts > 0 &&
-			(seek->reads_left_to_skip-- <= 0 ||
+			(seek->reads_left_to_skip-- <= 0 || seek->rejections_left <= 0 ||
 			 (may_span_groups(seek) && seek->trial_seeks_left-- == 0 && groups_are_small(seek, ranges))))
 			stop_skipping_distinct_groups(seek);
 		if (ranges->nranges > 0 && top_key_interval(seek)->level < seek->nsigned_parts)
@@ -422,10 +530,12 @@ open_next_key_interval(SeekStage *seek)
 		}
 		if (seek->group_parts > 0)
 			seek->rows_returned = 0;
+		ranges = next_slice(seek, ranges);
 		seek->is_open = ranges->nranges > 0 &&
 			open_input_for_ranges(seek, ranges, seek->group_parts > 0 ? seek->batch :
 								  seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : 0);
-		seek->npieces -= !seek->is_open;
+		if (!seek->is_open)
+			drop_exhausted_keys(seek);
 	}
 	MemoryContextSwitchTo(caller);
 	return seek->is_open;
@@ -445,8 +555,9 @@ seek_stage_open(HtableSource *source, HtableRequest *request)
 	*seek = (SeekStage) {
 		*source, *request,.signed_parts = list_nth(planned, HTABLE_SEEK_SIGNED),
 		.needed = needed <= intVal(list_nth(planned, HTABLE_SEEK_MAX_COUNT)) ? needed : 0,
-		.with_ties = boolVal(list_nth(planned, HTABLE_SEEK_WITH_TIES))
+		.with_ties = boolVal(list_nth(planned, HTABLE_SEEK_WITH_TIES)),.acceptance.time_to = request->as_of.time_to
 	};
+	htable_columnset_accept(&seek->acceptance, desc->mapping, request->test);
 	seek->group.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw group", ALLOCSET_SMALL_SIZES);
 	for (int i = 0; i < 2; i++)
 		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan",
@@ -473,7 +584,7 @@ next_read_ahead_row(SeekStage *seek, HtableSourceRow *row)
 }
 
 static bool
-seek_stage_next_row(HtableSource *source, HtableSourceRow *row)
+next_untested_row(HtableSource *source, HtableSourceRow *row)
 {
 	SeekStage  *seek = (SeekStage *) source;
 
@@ -481,6 +592,8 @@ seek_stage_next_row(HtableSource *source, HtableSourceRow *row)
 	{
 		bool		ends_group = completes_group(seek, row->has_passed);
 
+		seek->rejected += !row->has_passed;
+		seek->rejections_left += row->has_passed ? SPARE_ROWS : -1;
 		if (ends_group || seek->rows_returned == seek->batch)
 			close_input_and_advance_key_range(seek, ends_group);
 	}
@@ -498,9 +611,23 @@ seek_stage_next_row(HtableSource *source, HtableSourceRow *row)
 			break;
 		htable_source_each(source->input, close, HTABLE_CLOSE_RUN);
 		seek->is_open = false;
-		seek->npieces--;
+		drop_exhausted_keys(seek);
 	}
 	return next_read_ahead_row(seek, row);
+}
+
+static bool
+seek_stage_next_row(HtableSource *source, HtableSourceRow *row)
+{
+	SeekStage  *seek = (SeekStage *) source;
+
+	while (next_untested_row(source, row))
+	{
+		if (seek->counting != TEST_ROWS_HERE || row->recheck || seek->acceptance.accept == NULL ||
+			seek->acceptance.accept(seek->acceptance.accept_ctx, row->cells))
+			return true;
+	}
+	return false;
 }
 
 const HtableSourceOps htable_seek_stage = {sizeof(SeekStage),.open = seek_stage_open,.next = seek_stage_next_row};

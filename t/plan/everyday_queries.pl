@@ -132,9 +132,9 @@ needs(10, 'key_order', "SELECT * FROM {T} $_ LIMIT 10")
 declare(q{d text [length '1'], at int [encoding 'postgres']}, 'SELECT g % 4, g FROM generate_series(1, 8000) g');
 my $newest = 'SELECT * FROM {T} WHERE %s ORDER BY at DESC LIMIT 5';
 needs(20, 'skip_scan', sprintf $newest, 'n > 0');
-unlike(far_plan(sprintf $newest, 'n < 4000'), qr/HBase Distinct/,
-	'no seek steps backward to a range of values that only old rows may have');
-unlike(far_plan(sprintf $newest, $_), qr/HBase Distinct/, "... nor to the rows with $_")
+cmp_ok(sent('Rows Examined', sprintf $newest, 'n < 4000'), '>', 7500,
+	'the seeks turn to a forward scan for values that only old rows have');
+unlike(far_plan(sprintf $newest, $_), qr/HBase Distinct/, "no seek steps backward to the rows with $_")
 	for 'n = 7', 'n IN (7, 8)', 'n IS NULL';
 
 # Each of 60 devices belongs to one of 30 tenants.

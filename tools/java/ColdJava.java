@@ -2,7 +2,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.hadoop.hbase.CompareOperator;
@@ -103,6 +105,8 @@ final class ColdJava extends BenchSide {
             case "descending": return descending(first, arguments.get(1));
             case "recent": return summary(recent(Long.parseLong(Bytes.toString(first))));
             case "skip": return summary(skip(first));
+            case "newest-forward": return summary(newestForward(first));
+            case "newest-reversed": return summary(newestReversed(first));
             case "filter": return summary(filter(first));
             case "blobs": return blobs(filter(first));
             case "count":
@@ -203,6 +207,31 @@ final class ColdJava extends BenchSide {
         byte[] pattern = Bytes.add(new byte[2], infix);
         return scan(new Scan().setReadType(Scan.ReadType.PREAD).setFilter(
             new FuzzyRowFilter(List.of(new Pair<>(pattern, Arrays.copyOf(new byte[] {1, 1}, pattern.length))))));
+    }
+
+    private static Filter hasCounter(byte[] digits) {
+        return new SingleColumnValueFilter(SMALL, N, CompareOperator.EQUAL,
+            Bytes.toBytes(Integer.parseInt(Bytes.toString(digits))));
+    }
+
+    /** Returns the last row with this counter of each prefix of two bytes, by one scan. */
+    private Iterable<Result> newestForward(byte[] digits) throws IOException {
+        Map<String, Result> last = new HashMap<>();
+        try (ResultScanner rows = table.getScanner(longScan().setFilter(hasCounter(digits)))) {
+            rows.forEach(row -> last.put(Bytes.toString(row.getRow(), 0, 2), row));
+        }
+        return last.values();
+    }
+
+    /** Returns the same rows by a reversed scan for each. */
+    private List<Result> newestReversed(byte[] digits) throws IOException {
+        List<Result> rows = new ArrayList<>();
+        byte[] before = new byte[0];
+        while (rows.addAll(scan(new Scan().setReversed(true).withStartRow(before, before.length == 0).setOneRowLimit()
+            .setFilter(hasCounter(digits))))) {
+            before = Bytes.head(rows.get(rows.size() - 1).getRow(), 2);
+        }
+        return rows;
     }
 
     private List<Result> filter(byte[] text) throws IOException {

@@ -123,6 +123,16 @@ sub salted
 		line('salted: UPDATE 500, transaction', $ADD, 'add', spread(500, $rows), mode => 'transaction'));
 }
 
+# The last row of each prefix that passes a filter.  Java has two commands, of which the faster one counts.
+sub newest
+{
+	my ($kind, $n) = @_;
+	return line("days: newest rows, $kind filter",
+		"$SUMMARY FROM (SELECT DISTINCT ON (prefix) * FROM t WHERE n = $n ORDER BY prefix, k DESC) AS newest",
+		'newest-forward', fixed($n), other_command => 'newest-reversed',
+		columns => qq{prefix text OPTIONS (column ':key', length '2') COLLATE "C", $KEY, $CELLS});
+}
+
 sub days
 {
 	return (
@@ -131,7 +141,7 @@ sub days
 		line('days: skip scan, 50 prefixes', "$SUMMARY FROM t WHERE k >= '000500' AND k < '000510'", 'skip',
 			fixed('00050'), setup => 'ANALYZE t',
 			columns => qq{prefix text OPTIONS (column ':key', length '2') COLLATE "C", $KEY, $CELLS}),
-		sampling('days'));
+		newest('common', 1), newest('rare', 2), sampling('days'));
 }
 
 sub docs
