@@ -402,7 +402,10 @@ htable_cost_allow_first_rows(PlannerInfo *root, RelOptInfo *rel, List *pathkeys,
 	*total -= REFUSED_COST;
 }
 
-/* All entries are read before the first row.  The outer rows of a lookup join share only the calls. */
+/*
+ * All entries are read before the first row, unless the scan sorts its batches.  The outer rows of a lookup join share
+ * only the calls.
+ */
 void
 htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, const HtableIndexUse *use,
 					   double entries, double *rows, Cost *startup, Cost *total)
@@ -415,12 +418,12 @@ htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_
 
 	cost_qual_eval(&quals, list_concat_copy(param_info != NULL ? param_info->ppi_clauses : NIL, rel->baserestrictinfo), root);
 	*rows = param_info != NULL ? Min(param_info->ppi_rows, entries) : rel->rows;
-	if (use->order.sorted_parts > 0)
-		*rows = Min(*rows, entries);
 	*startup = 2 * can->call_cost + BUCKET_COST * more_buckets + quals.startup + rel->reltarget->cost.startup;
 	*total = *startup + search + entries * (can->key_cost + info->row.read + quals.per_tuple) +
 		*rows * (info->row.send + cpu_tuple_cost + rel->reltarget->cost.per_tuple);
-	if (param_info == NULL)
+	if (use->order.sorted_parts > 0)
+		*total += *rows * 2 * cpu_operator_cost * log2(*rows + 1);
+	else if (param_info == NULL)
 		*startup += search;
 }
 

@@ -23,9 +23,6 @@
  */
 #define DEFAULT_ROWS_PER_INDEX_VALUE	10.0
 
-/* Number of rows assumed for a LIMIT whose value is unknown at plan time. */
-#define DEFAULT_LIMIT_ROWS				100.0
-
 /* Share of a table's rows beyond which scanning it is faster than fetching them by a list of their keys. */
 #define MAX_SHARE_FETCHED_BY_KEY		0.2
 
@@ -179,10 +176,11 @@ wants_first_rows_in_order(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 
-	if (!htable_enable_index_batches || root->sort_pathkeys == NIL || !htable_limit_counts_rows_of(root, rel) ||
-		rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
+	/* LIMIT NULL leaves no tuple fraction. */
+	if (!htable_enable_index_batches || root->sort_pathkeys == NIL || !htable_limit_counts_joined_rows(root) ||
+		root->tuple_fraction <= 0 || rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
 		return false;
-	return htable_may_test_quals_twice(rel) &&
+	return !htable_may_merge_by_query_order(root, rel) &&
 		(clauses_an_index_could_serve(&info->restrictions) != NIL ||
 		 htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false).pathkeys == NIL);
 }
@@ -199,14 +197,15 @@ entries_for_limit(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
 {
 	double		passing = htable_index_passing_share(root, rel, use);
 
-	return (root->limit_tuples > 0 ? root->limit_tuples : DEFAULT_LIMIT_ROWS) / Max(passing, 1 / Max(rel->tuples, 1));
+	return htable_expected_limit(root) / Max(passing, 1 / Max(rel->tuples, 1));
 }
 
 HtableIndexUse *
-htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel, double *entries)
+htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	HtableIndexUse *best = NULL;
+	double		fewest = 0;
 	ListCell   *lc;
 
 	foreach(lc, wants_first_rows_in_order(root, rel) ? info->indexes : NIL)
@@ -225,17 +224,17 @@ htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel, double *entrie
 				not_null = bms_add_member(not_null, i);
 		}
 		use->order = htable_order_of_index(rel, key, root->sort_pathkeys, use->classified->single, not_null);
-		/* With other quals, the scan may pass over the whole index, and that is a full scan, too. */
+		/* With other quals or a join, the scan may pass over the whole index, and that is a full scan, too. */
 		if (info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW && use->order.fixed_parts == 0 &&
-			list_length(use->rinfos) < list_length(rel->baserestrictinfo))
+			(list_length(use->rinfos) < list_length(rel->baserestrictinfo) || !htable_is_all_of_query(root, rel)))
 			continue;
 		if (use->order.sorted_parts == 0 || index_may_miss_rows_with_nulls(rel, use) ||
-			(best != NULL && needed >= *entries))
+			(best != NULL && needed >= fewest))
 			continue;
 		best = use;
-		*entries = needed;
+		fewest = needed;
 	}
-	return best;
+	return best != NULL && (best->order.sort_keys = htable_index_sort_keys(root, rel)) != NIL ? best : NULL;
 }
 
 void
@@ -364,9 +363,14 @@ htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_pa
 List *
 htable_index_plan_batches(HtableClauseContext *cx, const HtableIndexOrder *order)
 {
+	bool		counts_rows = htable_limit_counts_rows_of(cx->root, cx->rel);
+	bool		is_bounded = counts_rows && htable_may_test_quals_twice(cx->rel) &&
+		list_length(order->sort_keys) == list_length(cx->root->sort_pathkeys);
+
 	/* The list's members are in the order of the enum HtableIndexBatchesPlanItem. */
-	return lappend(list_make5(makeInteger(order->fixed_parts), makeInteger(order->sorted_parts),
-							  makeBoolean(order->has_all_sort_keys), makeBoolean(order->reversed),
-							  makeInteger(order->wrap_byte)),
-				   htable_limit_counts_rows_of(cx->root, cx->rel) ? htable_push_limit(cx) : NIL);
+	return list_concat(list_make5(makeInteger(order->fixed_parts), makeInteger(order->sorted_parts),
+								  makeBoolean(order->has_all_sort_keys), makeBoolean(order->reversed),
+								  makeInteger(order->wrap_byte)),
+					   list_make3(order->sort_keys, makeBoolean(is_bounded),
+								  counts_rows || order->sort_keys != NIL ? htable_push_limit(cx) : NIL));
 }

@@ -9,6 +9,15 @@
 #include "optimizer/paths.h"
 #include "optimizer/restrictinfo.h"
 
+/* Number of rows assumed for a LIMIT whose value is unknown at plan time. */
+#define DEFAULT_LIMIT_ROWS	100.0
+
+double
+htable_expected_limit(const PlannerInfo *root)
+{
+	return root->limit_tuples > 0 ? root->limit_tuples : DEFAULT_LIMIT_ROWS;
+}
+
 bool
 htable_is_all_of_query(PlannerInfo *root, RelOptInfo *rel)
 {
@@ -68,15 +77,21 @@ limit_is_plain(Node *expr)
 }
 
 bool
-htable_limit_counts_rows_of(PlannerInfo *root, RelOptInfo *rel)
+htable_limit_counts_joined_rows(PlannerInfo *root)
 {
 	Query	   *query = root->parse;
 
 	return query->commandType == CMD_SELECT && query->limitCount != NULL &&
 		query->limitOption == LIMIT_OPTION_COUNT &&
 		limit_is_plain(query->limitCount) && limit_is_plain(query->limitOffset) &&
-		htable_is_all_of_query(root, rel) && htable_passes_rows_on(query) && !query->hasTargetSRFs &&
+		htable_passes_rows_on(query) && !query->hasTargetSRFs &&
 		query->setOperations == NULL && !root->hasHavingQual && root->rowMarks == NIL;
+}
+
+bool
+htable_limit_counts_rows_of(PlannerInfo *root, RelOptInfo *rel)
+{
+	return htable_limit_counts_joined_rows(root) && htable_is_all_of_query(root, rel);
 }
 
 /*

@@ -92,7 +92,7 @@ scan_is_parallel_safe(PlannerInfo *root, RelOptInfo *rel)
 	if (enable_async_append && mapping->options->async_capable && below_append(root, rel))
 		return false;
 	/* The scan may evaluate the LIMIT, and a worker lacks the parameters of an outer query. */
-	if (htable_limit_counts_rows_of(root, rel) &&
+	if (htable_limit_counts_joined_rows(root) &&
 		!is_parallel_safe(root, (Node *) list_make2(root->parse->limitCount, root->parse->limitOffset)))
 		return false;
 	return mapping->options->full_scan != HTABLE_FULL_SCAN_WARN &&
@@ -244,9 +244,8 @@ add_index_path_for_join(PlannerInfo *root, RelOptInfo *rel, Relids outer)
 static bool
 add_index_paths(PlannerInfo *root, RelOptInfo *rel)
 {
-	const HtableRelInfo *info = rel->fdw_private;
-	double		entries;
-	HtableIndexUse *sorted = htable_index_choose_for_order(root, rel, &entries);
+	HtableRelInfo *info = rel->fdw_private;
+	HtableIndexUse *sorted = htable_index_choose_for_order(root, rel);
 	HtableIndexUse *use = htable_index_choose(root, rel, NIL);
 	bool		replaces_scan = false;
 	HtableScanOrder order;
@@ -254,14 +253,12 @@ add_index_paths(PlannerInfo *root, RelOptInfo *rel)
 
 	if (sorted != NULL)
 	{
-		Path	   *first_rows = (Path *) make_index_path(root, rel, sorted, entries, NULL);
-
-		/* PostgreSQL would sort later, except for min and max, which need a path that has the order. */
-		if (sorted->order.has_all_sort_keys)
-			first_rows = (Path *) create_sort_path(root, rel, first_rows, root->sort_pathkeys, root->limit_tuples);
-		add_path(rel, first_rows);
+		path = make_index_path(root, rel, sorted, sorted->entries, NULL);
+		path->path.pathkeys = list_copy_head(root->sort_pathkeys, list_length(sorted->order.sort_keys));
+		info->offers_index_order = true;
+		add_path(rel, (Path *) path);
 	}
-	if (use == NULL || (sorted != NULL && sorted->entries <= use->entries))
+	if (use == NULL || (sorted != NULL && sorted->entries <= use->entries && htable_is_all_of_query(root, rel)))
 		return false;
 	path = make_index_path(root, rel, use, use->entries, NULL);
 	order = htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false);
@@ -312,7 +309,7 @@ add_first_rows_path(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder order)
 		return;
 	/* Seeks to most groups must displace neither an index with the query's order, nor one that avoids a full scan. */
 	if (info->indexes != NIL && htable_cost_rows_read(root, rel, &info->restrictions) > rel->tuples / 2 &&
-		(htable_index_choose_for_order(root, rel, &(double) {0}) != NULL ||
+		(htable_index_choose_for_order(root, rel) != NULL ||
 		 info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW))
 		return;
 	if (rows.both_ends || (order.reversed != rows.within.reversed && (!rows.any_direction || !can_reverse)))
@@ -674,6 +671,12 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	void	   *items[HTABLE_PRIVATES] = {NULL};
 	List	   *private = NIL;
 
+	/* The pathkeys stand for the order of the row keys from here on. */
+	if (htable_path_has_index_order(path))
+	{
+		path = memcpy(makeNode(ForeignPath), path, sizeof(ForeignPath));
+		path->path.pathkeys = NIL;
+	}
 	divide_clauses(&cx, clauses, lookup, &division);
 	stops_early = !division.points && htable_scan_stops_early(root, &path->path, index, lookup);
 	/* which of the processes delivers the rows of a LIMIT nobody knows */
@@ -743,8 +746,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_SEEK] = htable_seek_plan(&cx, seek);
 	if (index != NULL)
 	{
-		bool		in_batches = htable_enable_index_batches && (stops_early || index->order.sorted_parts > 0) &&
-			path->path.pathkeys == NIL && target == NIL;
+		bool		in_batches = index->order.sorted_parts > 0 ||
+			(htable_enable_index_batches && stops_early && path->path.pathkeys == NIL && target == NIL);
 
 		items[HTABLE_PRIVATE_INDEX] = htable_index_plan(&cx, index, stops_early && !in_batches,
 														path->path.pathkeys != NIL);

@@ -54,7 +54,7 @@ typedef enum HtableIndexPlanItem
 	HTABLE_INDEX_ALTERNATIVES	/* List of Lists like this one: the other indexes that the quals narrow. */
 } HtableIndexPlanItem;
 
-/* Positions in the List HTABLE_PRIVATE_INDEX_BATCHES.  Without an order, all but the last are 0 or false. */
+/* Positions in the List HTABLE_PRIVATE_INDEX_BATCHES.  Without an order, only the last one is used. */
 typedef enum HtableIndexBatchesPlanItem
 {
 	HTABLE_BATCHES_FIXED_PARTS, /* Integer: the number of the index's key parts that precede the first sort key. */
@@ -66,7 +66,9 @@ typedef enum HtableIndexBatchesPlanItem
 	 * That puts negative numbers in two's complement first, or Phoenix's NULL last.
 	 */
 	HTABLE_BATCHES_WRAP_BYTE,
-	HTABLE_BATCHES_LIMIT		/* IntList like HTABLE_PRIVATE_LIMIT; NIL if the LIMIT counts other rows. */
+	HTABLE_BATCHES_SORT_KEYS,	/* An OidList for each sort key: column number, operator, collation, NULLS FIRST. */
+	HTABLE_BATCHES_IS_BOUNDED,	/* Boolean: the query takes at most LIMIT rows that pass the scan's quals. */
+	HTABLE_BATCHES_LIMIT		/* IntList like HTABLE_PRIVATE_LIMIT, for the size of the first batch; may be NIL. */
 } HtableIndexBatchesPlanItem;
 
 /* A request for the rows of the first entries in some key ranges of an index. */

@@ -2,17 +2,19 @@
  * index_batches.c
  *		The stage that reads a secondary index in growing batches, for a query that needs only its first rows.
  *
- * For ORDER BY with LIMIT, the batches follow the order of the index.  The stage ends as soon as it has returned enough
- * rows that no unread entry could precede.  It judges each row by its current values, so stale entries and uncommitted
- * changes only make it read further.  It does not promise an order: PostgreSQL sorts the rows.  So the stages below may
- * turn to another index or to the table in any batch, and return all rows.
+ * For ORDER BY with LIMIT, the batches follow the order of the index.  The stage sorts each batch by the current values
+ * of its rows, and returns those that no unread entry could precede.  The others, such as the rows of stale entries and
+ * uncommitted changes, join the next batch.  So the stages below may turn to another index or to the table in any
+ * batch, and return all rows.  plan/index_order.c deals with a row that a concurrent update has moved ahead.
  *
  * A row may come in several batches, and is returned only the first time.
  */
 #include "index.h"
 
+#include "executor/executor.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
+#include "utils/tuplesort.h"
 
 /* Minimum entries of the first batch if the query has no order, as many as in a scan's first response. */
 #define FIRST_BATCH_ENTRIES		100
@@ -26,6 +28,7 @@
 typedef struct IndexBatchStage
 {
 	HtableSource source;
+	TupleTableSlot *sorted_slot;
 	MemoryContext batch_context;
 
 	/* State of the current execution of the scan, which ends with a rescan. */
@@ -38,9 +41,12 @@ typedef struct IndexBatchStage
 	int			section;
 	HtableRangeSet *unread;		/* The keys of the current section that follow the current batch. */
 	Bitmapset  *sorted_parts;	/* The key parts of the index up to the last sort key; NULL if there is no order. */
-	int64		missing_rows;	/* Rows that the LIMIT still needs; counted down only if there is an order. */
+	int64		bound;			/* The most rows that the query takes; 0 if that is not known. */
+	Tuplesortstate *collected;	/* Rows for the next sort; NULL if there is no order. */
+	Tuplesortstate *sorted;		/* The rows of the last sort; NULL while a batch is being read. */
+	int64		sorted_left;	/* Rows that may still be taken from it; a bounded sort forbids more. */
 
-	/* Row keys of the returned rows.  Those of earlier batches are sorted. */
+	/* Row keys of the rows that have been returned or collected.  Those of earlier batches are sorted. */
 	rc_bytes   *returned;
 	size_t		nreturned;
 	size_t		nsorted;
@@ -114,6 +120,47 @@ open_next_batch(IndexBatchStage *stage)
 	return request.nranges;
 }
 
+/* Returns NULL if the plan promises no order. */
+static Tuplesortstate *
+begin_sort(const IndexBatchStage *stage)
+{
+	const List *keys = batches_plan_item(stage, HTABLE_BATCHES_SORT_KEYS);
+	int			n = list_length(keys);
+	MemoryContext caller = MemoryContextSwitchTo(stage->source.desc->node->ss.ps.ps_ExprContext->ecxt_per_tuple_memory);
+	AttrNumber *columns = palloc_array(AttrNumber, n);
+	Oid		   *operators = palloc_array(Oid, n);
+	Oid		   *collations = palloc_array(Oid, n);
+	bool	   *nulls_first = palloc_array(bool, n);
+	Tuplesortstate *sort = NULL;
+
+	for (int i = 0; i < n; i++)
+	{
+		const List *key = list_nth(keys, i);
+
+		columns[i] = (AttrNumber) linitial_oid(key);
+		operators[i] = lsecond_oid(key);
+		collations[i] = lthird_oid(key);
+		nulls_first[i] = lfourth_oid(key);
+	}
+	MemoryContextSwitchTo(stage->run_context);
+	if (n > 0)
+		sort = tuplesort_begin_heap(stage->sorted_slot->tts_tupleDescriptor, n, columns, operators, collations,
+									nulls_first, work_mem, NULL, TUPLESORT_ALLOWBOUNDED);
+	if (n > 0 && stage->bound > 0)
+		tuplesort_set_bound(sort, stage->bound);
+	MemoryContextSwitchTo(caller);
+	return sort;
+}
+
+static void
+index_batches_begin(HtableSource *source)
+{
+	ScanState  *scan = &source->desc->node->ss;
+
+	((IndexBatchStage *) source)->sorted_slot =
+		ExecInitExtraTupleSlot(scan->ps.state, scan->ss_ScanTupleSlot->tts_tupleDescriptor, &TTSOpsMinimalTuple);
+}
+
 static bool
 index_batches_open(HtableSource *source, HtableRequest *request)
 {
@@ -121,17 +168,22 @@ index_batches_open(HtableSource *source, HtableRequest *request)
 	const HtableScanDesc *desc = source->desc;
 	int			nparts = intVal(batches_plan_item(stage, HTABLE_BATCHES_SORTED_PARTS));
 	const List *limit = batches_plan_item(stage, HTABLE_BATCHES_LIMIT);
+	int64		wanted;
 
-	*stage = (IndexBatchStage) {*source,.run_context = CurrentMemoryContext,.is_open = true};
+	Assert(stage->collected == NULL && stage->sorted == NULL && (nparts == 0 || request->entries == NULL));
+	*stage = (IndexBatchStage) {*source, stage->sorted_slot,.run_context = CurrentMemoryContext,.is_open = true};
 	/* A lookup join's read for many outer rows needs all their rows. */
-	if (request->entries != NULL || desc->index == NULL)
+	if (request->entries != NULL || (desc->index == NULL && nparts == 0))
 		return htable_source_open(source->input, request);
 	stage->values = request->values = htable_request_evaluate_operands(desc);
-	stage->missing_rows = limit == NIL ? FIRST_BATCH_ENTRIES : htable_evaluate_limit_plus_offset(limit, &stage->values);
+	wanted = limit == NIL ? FIRST_BATCH_ENTRIES : htable_evaluate_limit_plus_offset(limit, &stage->values);
+	stage->bound = boolVal(batches_plan_item(stage, HTABLE_BATCHES_IS_BOUNDED)) ? Max(wanted, 0) : 0;
+	stage->collected = begin_sort(stage);
 	stage->batch.reversed = boolVal(batches_plan_item(stage, HTABLE_BATCHES_REVERSED));
-	if (stage->missing_rows <= 0 || !divide_into_sections(stage, htable_index_key_ranges_to_scan(desc, &stage->values)))
-		return htable_source_open(source->input, request);
-	stage->batch.limit = Min(stage->missing_rows, PG_INT32_MAX);
+	if (wanted <= 0 || desc->index == NULL ||
+		!divide_into_sections(stage, htable_index_key_ranges_to_scan(desc, &stage->values)))
+		return (stage->is_open = htable_source_open(source->input, request)) || stage->collected != NULL;
+	stage->batch.limit = Min(wanted, PG_INT32_MAX);
 	stage->batch.limit = nparts == 0 ? Max(stage->batch.limit, FIRST_BATCH_ENTRIES) :
 		stage->batch.limit + SPARE_ENTRIES;
 	stage->sorted_parts = bms_add_range(NULL, 0, nparts - 1);
@@ -175,9 +227,79 @@ note_returned_row(IndexBatchStage *stage, const HtableSourceRow *row)
 		stage->returned = repalloc_huge(stage->returned, sizeof(rc_bytes) * (stage->capacity *= 2));
 	stage->returned[stage->nreturned++] = htable_bytes_copy(row->cells->key);
 	MemoryContextSwitchTo(caller);
-	if (stage->sorted_parts != NULL && stage->missing_rows > 0 &&
-		htable_slot_passes_quals(stage->source.desc->node, stage->source.desc->node->ss.ps.qual))
-		stage->missing_rows -= precedes_unread_entries(stage);
+}
+
+static bool
+is_last_batch(const IndexBatchStage *stage)
+{
+	return !stage->batch.is_partial ||
+		(stage->unread->nranges == 0 && (stage->section == 1 || stage->sections[1]->nranges == 0));
+}
+
+/* Gets the current batch's next row that no earlier batch has had. */
+static bool
+next_new_row(IndexBatchStage *stage, HtableSourceRow *row)
+{
+	while (stage->is_open && htable_source_next(stage->source.input, row))
+	{
+		if (stage->nsorted > 0 &&
+			bsearch(&row->cells->key, stage->returned, stage->nsorted, sizeof(rc_bytes), htable_bytes_order))
+			continue;
+		if (stage->batch.is_partial)
+			note_returned_row(stage, row);
+		return true;
+	}
+	return false;
+}
+
+/* Reads the current batch, and sorts it with the rows that were held back.  Returns false for "no row yet". */
+static bool
+sort_batch(IndexBatchStage *stage, HtableSourceRow *row)
+{
+	ForeignScanState *node = stage->source.desc->node;
+
+	while (next_new_row(stage, row))
+	{
+		if (stage->bound == 0 || htable_slot_passes_quals(node, node->ss.ps.qual))
+			tuplesort_puttupleslot(stage->collected, node->ss.ss_ScanTupleSlot);
+		else
+			InstrCountFiltered1(node, 1);
+		ResetExprContext(node->ss.ps.ps_ExprContext);
+	}
+	if (row->awaited != NULL)
+		return false;
+	tuplesort_performsort(stage->collected);
+	stage->sorted = stage->collected;
+	stage->sorted_left = stage->bound > 0 ? stage->bound : PG_INT64_MAX;
+	stage->collected = begin_sort(stage);
+	return true;
+}
+
+/* Puts the next row of the sorted batch into the scan's slot, and holds back those that are not yet due. */
+static bool
+next_sorted_row(IndexBatchStage *stage, HtableSourceRow *row)
+{
+	ScanState  *scan = &stage->source.desc->node->ss;
+	TupleTableSlot *slot = scan->ss_ScanTupleSlot;
+	int			natts = slot->tts_tupleDescriptor->natts;
+
+	if (stage->sorted == NULL && !sort_batch(stage, row))
+		return false;
+	while (stage->sorted_left-- > 0 && tuplesort_gettupleslot(stage->sorted, true, false, stage->sorted_slot, NULL))
+	{
+		slot_getallattrs(stage->sorted_slot);
+		ExecClearTuple(slot);
+		memcpy(slot->tts_values, stage->sorted_slot->tts_values, sizeof(Datum) * natts);
+		memcpy(slot->tts_isnull, stage->sorted_slot->tts_isnull, sizeof(bool) * natts);
+		ExecStoreVirtualTuple(slot);
+		if (is_last_batch(stage) || precedes_unread_entries(stage))
+			return true;
+		tuplesort_puttupleslot(stage->collected, stage->sorted_slot);
+		ResetExprContext(scan->ps.ps_ExprContext);
+	}
+	tuplesort_end(stage->sorted);
+	stage->sorted = NULL;
+	return false;
 }
 
 static bool
@@ -185,27 +307,31 @@ index_batches_next(HtableSource *source, HtableSourceRow *row)
 {
 	IndexBatchStage *stage = (IndexBatchStage *) source;
 
-	for (;;)
+	while (!(stage->collected != NULL ? next_sorted_row(stage, row) : next_new_row(stage, row)))
 	{
-		while (stage->is_open && htable_source_next(source->input, row))
-		{
-			if (stage->nsorted > 0 &&
-				bsearch(&row->cells->key, stage->returned, stage->nsorted, sizeof(rc_bytes), htable_bytes_order))
-				continue;
-			if (stage->batch.is_partial)
-				note_returned_row(stage, row);
-			return true;
-		}
-		/* The rows of a batch come in the order of their row keys, so the LIMIT is tested only at its end. */
-		if (row->awaited != NULL || !stage->batch.is_partial || stage->missing_rows == 0 ||
-			(stage->unread->nranges == 0 && (stage->section == 1 || stage->sections[1]->nranges == 0)))
+		if (row->awaited != NULL || is_last_batch(stage))
 			return false;
 		htable_source_each(source->input, close, HTABLE_CLOSE_RUN);
 		row->recheck = false;
 		open_next_batch(stage);
 	}
+	return true;
+}
+
+/* After an error, the resource owner closes the files of the sorts. */
+static void
+index_batches_close(HtableSource *source, HtableClose how)
+{
+	IndexBatchStage *stage = (IndexBatchStage *) source;
+
+	if (stage->collected != NULL && how != HTABLE_CLOSE_ABORT)
+		tuplesort_end(stage->collected);
+	if (stage->sorted != NULL && how != HTABLE_CLOSE_ABORT)
+		tuplesort_end(stage->sorted);
+	stage->collected = stage->sorted = NULL;
 }
 
 const HtableSourceOps htable_index_batch_stage = {
-	sizeof(IndexBatchStage),.open = index_batches_open,.next = index_batches_next
+	sizeof(IndexBatchStage),.begin = index_batches_begin,.open = index_batches_open,.next = index_batches_next,
+	.close = index_batches_close
 };

@@ -113,6 +113,12 @@ sub random_query
 		"SELECT * FROM $table WHERE $group" . filter() . " ORDER BY b $way NULLS " . pick(qw(FIRST LAST))
 			. ", k $limit",
 		"SELECT * FROM $table WHERE $group AND b IS NOT NULL" . filter() . " ORDER BY k $way $limit",
+		"SELECT * FROM $table " . pick('', 'LEFT') . " JOIN few ON n " . pick('=', '>') . " a WHERE $sorted"
+			. " ORDER BY b $way, " . pick('k, n', 'n, k', 'k + 1, n') . " $limit",
+		"SELECT b FROM $table WHERE $sorted AND ($not EXISTS (SELECT FROM few WHERE n = a)" . pick('', ' OR k < 0')
+			. ") ORDER BY b $way $limit",
+		"SELECT t.*, u.s FROM (SELECT * FROM $table WHERE $sorted) t JOIN ordered u ON u.k = t." . pick(qw(a a b))
+			. " ORDER BY t.b $way, t.k $limit",
 		"SELECT count(*), count(DISTINCT k) FROM (SELECT k FROM $table WHERE $sorted $limit) AS page",
 		"SELECT count(*), sum(k) FROM $table WHERE $group AND b BETWEEN -200 AND 500" . filter(),
 		"SELECT $extreme(b) FROM $table WHERE " . pick('true', $group) . filter(),
@@ -157,6 +163,7 @@ sub rows_in_order
 my %shapes = (
 	'the order of an index' => qr/Index Batches: in/, 'batches of an index' => qr/Index Batches: until/,
 	'seeks for min or max' => qr/Group Key.*HBase Distinct/s, 'lookup joins' => qr/Lookup Join/,
+	'the order of an index below a join' => qr/Limit.*Limit.*Nested Loop.*Index Batches: in/s,
 	'removed joins' => qr/^(?!.*Foreign Scan)/s);
 my ($differences, %seen) = (0);
 for my $number (1 .. $statements)
