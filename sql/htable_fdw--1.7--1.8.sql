@@ -20,3 +20,10 @@ $update$;
 -- The planner evaluates the predicate, and so loads the library, which keeps BYPASSRLS from showing keys and values.
 CREATE INDEX htable_load_before_select ON htable_redo (format) WHERE htable_fdw_version() IS NULL;
 COMMENT ON INDEX htable_load_before_select IS 'queries on htable_redo load the library htable_fdw';
+
+CREATE EVENT TRIGGER htable_check_partitions ON ddl_command_end
+  WHEN TAG IN ('CREATE TABLE', 'CREATE SCHEMA', 'CREATE PUBLICATION', 'ALTER PUBLICATION')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_check_partitions ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_check_partitions IS
+  'new partitions and publications are checked against the foreign partitions of htable_fdw';

@@ -59,6 +59,7 @@ htable_ddl_readable(Oid foreign)
 
 	if (pg_class_aclcheck(foreign, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, RelationGetRelationName(relation));
+	(void) htable_may_name_partition(foreign, GetUserId(), true);
 	relation_close(relation, NoLock);
 	return htable_mapping_make(foreign);
 }

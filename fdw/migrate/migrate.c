@@ -11,11 +11,13 @@
 #include "migrate.h"
 
 #include "catalog/namespace.h"
+#include "catalog/partition.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
 #include "commands/event_trigger.h"
 #include "executor/spi.h"
 #include "tcop/deparse_utility.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
@@ -540,6 +542,48 @@ record_columns_lost_by_drop(CommandId start)
 	}
 }
 
+/* ---- partitions ---- */
+
+static void
+verify_created_partitions(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_query_oids(InvalidOid, "SELECT DISTINCT objid FROM pg_event_trigger_ddl_commands() "
+								  "WHERE command_tag IN ('CREATE TABLE', 'CREATE FOREIGN TABLE')"))
+	{
+		if (get_rel_relispartition(lfirst_oid(lc)))
+			htable_migrate_verify_default_partition(get_partition_parent(lfirst_oid(lc), true), lfirst_oid(lc));
+	}
+}
+
+static bool
+detaches_foreign_partition(const AlterTableStmt *stmt)
+{
+	const AlterTableCmd *command = stmt->cmds != NIL ? linitial(stmt->cmds) : NULL;
+
+	return command != NULL &&
+		(command->subtype == AT_DetachPartition || command->subtype == AT_DetachPartitionFinalize) &&
+		htable_hbase_tables_among_inheritors(RangeVarGetRelid(((PartitionCmd *) command->def)->name, NoLock, true));
+}
+
+static void
+check_partitioned_tables(const Node *stmt, bool is_drop)
+{
+	const char *publication = IsA(stmt, CreatePublicationStmt) ? ((const CreatePublicationStmt *) stmt)->pubname :
+		IsA(stmt, AlterPublicationStmt) ? ((const AlterPublicationStmt *) stmt)->pubname : NULL;
+
+	if (is_drop ? htable_query(InvalidOid, "SELECT 1 FROM pg_event_trigger_dropped_objects() "
+							   "WHERE object_type = 'foreign table'") != NIL :
+		IsA(stmt, AlterTableStmt) && detaches_foreign_partition((const AlterTableStmt *) stmt))
+		htable_validate_partitioned_indexes();
+	else if (IsA(stmt, CreateSchemaStmt) ||
+			 ((IsA(stmt, CreateStmt) || IsA(stmt, CreateForeignTableStmt)) && ((const CreateStmt *) stmt)->partbound))
+		verify_created_partitions();
+	else if (publication != NULL && !is_drop)
+		htable_warn_of_published_partitions(psprintf("pubname = %s", quote_literal_cstr(publication)));
+}
+
 /* ---- the triggers ---- */
 
 /* Can the DDL event affect the rows of a foreign table?  Only the parse tree is consulted. */
@@ -570,7 +614,7 @@ event_may_affect_tables(const EventTriggerData *event, bool is_drop)
 	return false;
 }
 
-/* The function of the event triggers htable_keep_cells, htable_keep_dropped_cells and htable_accept_using. */
+/* The function of all event triggers but htable_check_index_command. */
 Datum
 htable_keep_cells(PG_FUNCTION_ARGS)
 {
@@ -589,6 +633,8 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 		PG_RETURN_NULL();
 	}
 	is_drop = strcmp(event->event, "sql_drop") == 0;
+	if (!IsBinaryUpgrade && !htable_dump_is_being_restored())
+		check_partitioned_tables(event->parsetree, is_drop);
 	if (!event_may_affect_tables(event, is_drop) || !ActiveSnapshotSet())
 		PG_RETURN_NULL();
 

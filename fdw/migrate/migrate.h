@@ -245,6 +245,22 @@ extern void htable_migrate_verify_constraints(HtableMigration *migration);
 /* Verifies the bounds of an attached partition and of the default partition.  Errors: 23514. */
 extern void htable_migrate_verify_partition(Oid parent, Oid attached);
 
+/* Verifies only the default partition, after another one has been created or attached. */
+extern void htable_migrate_verify_default_partition(Oid parent, Oid added);
+
+/* ---- migrate_partitions.c ---- */
+
+extern void htable_set_partitioned_index_valid(Oid index, bool is_valid);
+
+/* Validates the complete indexes of the partitioned tables that the transaction has locked. */
+extern void htable_validate_partitioned_indexes(void);
+
+/* Raises 0A000 if a second partition under an added parent would end a unique index, or else says what changes. */
+extern void htable_check_partition_of_added_parent(Oid parent, Oid added);
+
+/* Warns of foreign partitions of published tables.  `condition` is SQL on pg_publication and pg_foreign_table. */
+extern void htable_warn_of_published_partitions(const char *condition);
+
 /* ---- migrate_options.c ---- */
 
 /* Verifies the rows against the options that the statement has changed.  Errors: 23502, 23514, those of decoding. */

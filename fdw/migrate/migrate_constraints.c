@@ -245,7 +245,6 @@ check_bound_survives_restore(Oid relid)
 void
 htable_migrate_verify_partition(Oid parent, Oid attached)
 {
-	Oid			default_partition = get_default_partition_oid(parent);
 	List	   *tables = htable_hbase_tables_among_inheritors(attached);
 	Relation	rel;
 	ListCell   *lc;
@@ -260,13 +259,37 @@ htable_migrate_verify_partition(Oid parent, Oid attached)
 		verify_rows_in_partition_bound(tables, RelationGetPartitionQual(rel), rel, false);
 		table_close(rel, NoLock);
 	}
-	tables = OidIsValid(default_partition) && default_partition != attached ?
-		htable_hbase_tables_among_inheritors(default_partition) : NIL;
-	if (tables != NIL)
-	{
-		rel = table_open(parent, NoLock);
-		verify_rows_in_partition_bound(tables,
-				get_proposed_default_constraint(get_qual_from_partbound(rel, partition_bound_of(attached))), rel, true);
-		table_close(rel, NoLock);
-	}
+	htable_migrate_verify_default_partition(parent, attached);
+}
+
+/* Shows by a query, which can use key ranges, that no row of a foreign table belongs to another partition. */
+static bool
+is_known_to_lack_rows_of(Oid relid, Oid partition)
+{
+	const List *query = htable_query(relid, psprintf("SELECT format('SELECT 1 FROM ONLY %%s WHERE %%s LIMIT 1', "
+													 "$1::regclass, pg_get_partition_constraintdef(%u)) FROM pg_class "
+													 "WHERE oid = $1 AND pg_get_userbyid(relowner) = current_user "
+													 "AND has_schema_privilege(relnamespace, 'USAGE')", partition));
+
+	return query != NIL && htable_table_options(relid)->full_scan == HTABLE_FULL_SCAN_ALLOW &&
+		htable_query(relid, linitial(query)) == NIL;
+}
+
+void
+htable_migrate_verify_default_partition(Oid parent, Oid added)
+{
+	Oid			default_partition = get_default_partition_oid(parent);
+	List	   *tables;
+	Relation	rel;
+
+	if (!OidIsValid(default_partition) || default_partition == added ||
+		(tables = htable_hbase_tables_among_inheritors(default_partition)) == NIL)
+		return;
+	htable_check_partition_of_added_parent(parent, added);
+	if (list_length(tables) == 1 && is_known_to_lack_rows_of(linitial_oid(tables), added))
+		return;
+	rel = table_open(parent, NoLock);
+	verify_rows_in_partition_bound(tables,
+			get_proposed_default_constraint(get_qual_from_partbound(rel, partition_bound_of(added))), rel, true);
+	table_close(rel, NoLock);
 }

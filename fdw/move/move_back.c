@@ -158,6 +158,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move_back()");
 	const HtableMapping *mapping = htable_ddl_readable(move->relid);
 	const char *definition = htable_migrate_get_option(move->relid, 0, "local_definition");
+	Oid			parent = htable_added_parent(move->relid);
 	List	   *key = NIL;
 	SpooledRows	rows;
 	int			level;
@@ -197,6 +198,12 @@ htable_move_back(PG_FUNCTION_ARGS)
 		add_row_key_constraint(move, mapping, key);
 	htable_move_restore_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
+	if (OidIsValid(parent))
+		ereport(NOTICE,
+				(errmsg("table \"%s\" is still a partition of \"%s\"", move->relname, get_rel_name(parent)),
+				 errdetail("ON CONFLICT on the parent does not find the partition's other unique indexes, and the "
+						   "parent's row security does not apply to statements that name the partition."),
+				 errhint("Call htable_remove_parent() for the parent.")));
 	htable_move_end_call(move);
 	PG_RETURN_VOID();
 }

@@ -2,9 +2,7 @@
  * move_call.c
  *		The lock, the role, the settings and the snapshots with which a table is moved in either direction.
  *
- * Constraints and domains may call the owner's functions, so all work is done as the owner, as in VACUUM.  Each
- * statement takes the latest snapshot: that of a REPEATABLE READ transaction would miss the rows and the catalog
- * entries that others committed before the lock was granted.
+ * Constraints and domains may call the owner's functions, so all work is done as the owner, as in VACUUM.
  *
  * Catalog queries have only pg_catalog in their search_path, since their results are run as statements.  Other
  * statements have the caller's search_path after it, which event triggers and the functions of constraints may need.
@@ -18,23 +16,27 @@
 #include "catalog/objectaddress.h"
 #include "catalog/pg_type.h"
 #include "commands/tablecmds.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-/* Names and values of the settings that are overridden during a move. */
-static const char *const move_settings[][2] = {
-	{"search_path", "pg_catalog, pg_temp"},
-	{"extra_float_digits", "3"},
-	{"default_tablespace", ""},
-	{"constraint_exclusion", "off"},
-	{"jit", "off"},
-	{"quote_all_identifiers", "off"},
-	{"htable_fdw.as_of", ""},
-	{"htable_fdw.write_mode", "options"},
-};
+/*
+ * Locks the ancestors whose indexes a move may make valid or invalid, from the top down.  That lets the other
+ * partitions be read and written.
+ */
+static void
+lock_indexed_ancestors(Oid relid)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_query_oids(relid, "SELECT indrelid FROM pg_partition_ancestors($1) WITH ORDINALITY "
+								  "JOIN pg_index ON indrelid = relid WHERE indrelid <> $1 "
+								  "AND (indisunique OR NOT indisvalid) ORDER BY ordinality DESC"))
+		LockRelationOid(lfirst_oid(lc), ShareUpdateExclusiveLock);
+}
 
 HtableTableMove *
 htable_move_lock_and_begin(Oid relid, const char *function)
@@ -48,9 +50,11 @@ htable_move_lock_and_begin(Oid relid, const char *function)
 				 errmsg("%s has not been tested with PostgreSQL %s", function, PG_MAJORVERSION),
 				 errhint("Upgrade htable_fdw, or copy the rows with INSERT ... SELECT.")));
 	htable_ddl_check_writable(function);
-	/* Check ownership before waiting for the lock, and again afterwards, since the table may change meanwhile. */
+	/* The owner and the ancestors may change during the wait for the lock, so they are looked at twice. */
 	htable_check_caller_owns_table(relid);
+	lock_indexed_ancestors(relid);
 	rel = try_relation_open(relid, AccessExclusiveLock);
+	lock_indexed_ancestors(relid);
 	SPI_connect();
 	move = palloc0(sizeof(HtableTableMove));
 	move->relid = relid;
@@ -65,10 +69,7 @@ htable_move_lock_and_begin(Oid relid, const char *function)
 								 namespace_search_path : "pg_temp");
 	GetUserIdAndSecContext(&move->caller, &move->security_context);
 	SetUserIdAndSecContext(move->owner, move->security_context | SECURITY_RESTRICTED_OPERATION);
-	move->guc_nest_level = NewGUCNestLevel();
-	for (int i = 0; i < lengthof(move_settings); i++)
-		set_config_option(move_settings[i][0], move_settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-						  true, 0, false);
+	move->guc_nest_level = htable_use_neutral_settings();
 	return move;
 }
 
@@ -85,7 +86,7 @@ htable_move_use_search_path(const HtableTableMove *move)
 {
 	int			level = NewGUCNestLevel();
 
-	set_config_option("search_path", move->search_path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	htable_override_setting("search_path", move->search_path);
 	return level;
 }
 
@@ -99,29 +100,13 @@ htable_move_act_as_caller(const HtableTableMove *move, bool as_caller)
 static List *
 run_sql_with_latest_snapshot(const HtableTableMove *move, const char *statement)
 {
-	Oid			type = OIDOID;
-	Datum		relid = ObjectIdGetDatum(move->relid);
-	MemoryContext context = CurrentMemoryContext;
 	bool		is_query = strncmp(statement, "SELECT ", strlen("SELECT ")) == 0 ||
 		strncmp(statement, "WITH ", strlen("WITH ")) == 0;
 	int			level = is_query ? 0 : htable_move_use_search_path(move);
-	SPIPlanPtr	plan = SPI_prepare(statement, 1, &type);
-	List	   *values = NIL;
+	List	   *values = htable_run_sql(move->relid, statement);
 
-	if (plan == NULL ||
-		SPI_execute_snapshot(plan, &relid, NULL, GetLatestSnapshot(), InvalidSnapshot, false, true, 0) < 0)
-		elog(ERROR, "could not execute \"%s\"", statement);
-	MemoryContextSwitchTo(context);
-	for (uint64 i = 0; SPI_tuptable != NULL && i < SPI_processed; i++)
-	{
-		char	   *value = SPI_getvalue(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1);
-
-		if (value != NULL)
-			values = lappend(values, value);
-	}
 	if (!is_query)
 		AtEOXact_GUC(false, level);
-	CommandCounterIncrement();
 	return values;
 }
 

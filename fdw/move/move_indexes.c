@@ -10,6 +10,7 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/index.h"
+#include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "commands/comment.h"
 #include "commands/defrem.h"
@@ -51,6 +52,25 @@ clone_index_stmt(const HtableTableMove *move, Oid indexid)
 
 	index_close(index, NoLock);
 	return stmt;
+}
+
+/* ALTER INDEX cannot detach, and to attach it would wait for statements that wait for the table. */
+void
+htable_move_set_parent_index(Oid indexid, Oid parent_index)
+{
+	Relation	index = index_open(indexid, AccessExclusiveLock);
+	List	   *former = get_partition_ancestors(indexid);
+	Oid			constraint = get_index_constraint(former != NIL ? linitial_oid(former) : parent_index);
+	ListCell   *lc;
+
+	IndexSetParentIndex(index, parent_index);
+	if (OidIsValid(constraint))
+		ConstraintSetParentConstraint(get_index_constraint(indexid), former != NIL ? InvalidOid : constraint,
+									  index->rd_index->indrelid);
+	foreach(lc, index->rd_index->indisunique ? former : NIL)
+		htable_set_partitioned_index_valid(lfirst_oid(lc), false);
+	index_close(index, NoLock);
+	CommandCounterIncrement();
 }
 
 /* ---- to HBase ---- */
@@ -128,33 +148,6 @@ create_index_as_caller(const HtableTableMove *move, IndexStmt *stmt)
 	CommandCounterIncrement();
 }
 
-/*
- * Attaches an index to its parent's index.  ALTER INDEX is preferred, since it also validates a parent's index that a
- * restore has left invalid.  But it simplifies the expressions as the current role, and asserts that the ancestor
- * indexes are invalid.  So it is used only if the table's owner may run it and none of these indexes is valid.
- */
-static void
-attach_index_to_parent(const HtableTableMove *move, Oid indexid, Oid parent_index)
-{
-	List	   *statement = htable_move_run_sql(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', "
-												"oid::regclass, %u::regclass) FROM pg_class "
-												"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') "
-												"AND has_schema_privilege(relnamespace, 'USAGE') "
-												"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) "
-												"JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
-												indexid, parent_index);
-	Relation	index;
-
-	if (statement != NIL)
-	{
-		htable_move_run_sql_list(move, statement);
-		return;
-	}
-	index = index_open(indexid, AccessExclusiveLock);
-	IndexSetParentIndex(index, parent_index);
-	index_close(index, NoLock);
-}
-
 /* The owner can edit a definition, so its text is analyzed as the owner, and can only be one index of this table. */
 static IndexStmt *
 analyze_definition(const HtableTableMove *move, const HtableIndexDefinition *index)
@@ -216,6 +209,9 @@ find_partition_index(const HtableTableMove *move, Oid parent_index)
 		/* An index keeps the former names of renamed columns. */
 		for (int i = 0; i < list_length(elements); i++)
 			list_nth_node(IndexElem, elements, i)->indexcolname = NULL;
+		/* As in ATTACH PARTITION, any constraint will do for a constraint, and also for a plain index. */
+		found->primary = wanted->primary;
+		found->isconstraint &= wanted->isconstraint;
 		found->options = wanted->options;
 		found->tableSpace = wanted->tableSpace;
 		if (equal(found, wanted))
@@ -237,8 +233,7 @@ htable_move_restore_indexes(const HtableTableMove *move)
 		restore_index(move, lfirst(lc));
 	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
 									"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
-									"AND NOT indisexclusion AND (NOT indisunique OR pg_has_role(relowner, 'USAGE') "
-									"AND has_schema_privilege(relnamespace, 'USAGE')) ORDER BY 1"))
+									"AND NOT indisexclusion ORDER BY 1"))
 	{
 		Oid			parent_index = atooid(lfirst(lc));
 		IndexStmt  *stmt = clone_index_stmt(move, parent_index);
@@ -251,6 +246,7 @@ htable_move_restore_indexes(const HtableTableMove *move)
 				continue;
 			create_index_as_caller(move, stmt);
 		}
-		attach_index_to_parent(move, find_partition_index(move, parent_index), parent_index);
+		htable_move_set_parent_index(find_partition_index(move, parent_index), parent_index);
 	}
+	htable_validate_partitioned_indexes();
 }

@@ -102,10 +102,6 @@ static const char *const local_obstacle_queries[] = {
 	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, "
 	"confrelid::regclass), NULL FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid)",
 
-	SQL_WITH_ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', "
-	"indrelid::regclass, indexrelid::regclass), NULL FROM pg_index JOIN pg_class c ON c.oid = indrelid "
-	"WHERE indrelid IN (TABLE up) AND relkind = 'p' AND (indisunique OR indisexclusion)",
-
 	"SELECT format('It has the constraint trigger %I.', tgname), " SQL_DROP_TRIGGER
 	" FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",
 
@@ -135,7 +131,7 @@ static const char *const local_obstacle_queries[] = {
 	SQL_DESCRIBE_DEPENDENT "), " SQL_DROP_DEPENDENT " "
 	"FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
 	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid IN (TABLE whole) AND contype IN ('p', 'u') "
-	"AND deptype = 'n'",
+	"AND deptype = 'n' AND (conrelid = $1 OR condeferrable)",
 
 	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " SQL_DESCRIBE_DEPENDENT
 	"), " SQL_DROP_DEPENDENT " "
@@ -252,6 +248,11 @@ find_index_obstacles(HtableTableMove *move)
 	const char *keeps = move->drops_indexes ? "false" : "true";
 	Oid			key_index = move->key == NIL ? suggest_unique_index_as_row_key(move) : move->key_index;
 	const char *kept = keep_indexes(move, key_index);
+	/* The ancestors' constraints that the table cannot enforce in HBase. */
+	const char *with_lost = psprintf(SQL_WITH_ANCESTORS ", lost AS (SELECT i.*, relispartition FROM pg_index i "
+									 "JOIN pg_class c ON c.oid = indexrelid WHERE indrelid IN (TABLE up) "
+									 "AND relkind = 'I' AND (indisunique OR indisexclusion) AND c.oid NOT IN "
+									 "(SELECT pg_partition_ancestors(unnest('{%s}'::oid[])))) ", kept);
 
 	collect_obstacles_from_query(move,
 								 psprintf("SELECT format(CASE "
@@ -267,13 +268,13 @@ find_index_obstacles(HtableTableMove *move)
 										  "AND (indisunique OR indisexclusion))",
 										  keeps, keeps, SQL_DROP_INDEX, kept));
 
-	/* Suggest dropping the ancestors' unique and exclusion indexes, and recreating them on the partitions. */
-	collect_obstacles_from_query(move,
-								 SQL_WITH_ANCESTORS "SELECT NULL, " SQL_DROP_INDEX
-								 " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-								 "WHERE indrelid IN (TABLE up) AND relkind = 'I' AND NOT relispartition "
-								 "AND (indisunique OR indisexclusion)");
-	collect_obstacles_from_query(move, psprintf(SQL_WITH_ANCESTORS
+	/* Suggest dropping those, and recreating them on the partitions. */
+	collect_obstacles_from_query(move, psprintf("%s SELECT format('Partitioned table %%s has the constraint or unique "
+												"index %%s. If you drop that, future partitions will lack it.', "
+												"indrelid::regclass, indexrelid::regclass), "
+												"CASE WHEN NOT relispartition THEN %s END FROM lost",
+												with_lost, SQL_DROP_INDEX));
+	collect_obstacles_from_query(move, psprintf("%s "
 												"SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s "
 												"ADD CONSTRAINT %%I %%s', conrelid::regclass, conname, "
 												"pg_get_constraintdef(oid)) "
@@ -286,11 +287,9 @@ find_index_obstacles(HtableTableMove *move)
 												"ALTER TABLE %%s CLUSTER ON %%I', "
 												"leaf.indrelid::regclass, relname) END) "
 												"  FROM pg_class WHERE oid = relid) "
-												"FROM pg_index parent, pg_partition_tree(parent.indexrelid) "
-												"JOIN pg_index leaf "
-												"ON leaf.indexrelid = relid WHERE parent.indrelid IN (TABLE up) "
-									"AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
-												"AND (leaf.indrelid <> $1 OR relid::oid IN (%s))", kept));
+												"FROM lost, pg_partition_tree(lost.indexrelid) JOIN pg_index leaf "
+												"ON leaf.indexrelid = relid WHERE isleaf AND level > 0 "
+												"AND leaf.indrelid <> $1", with_lost));
 
 	/* Suggest adding a primary key on the row key's columns, or the next htable_move would generate a key column. */
 	if (!OidIsValid(move->key_index) &&
@@ -424,17 +423,6 @@ references_whole_row_of_type(Node *node, Oid *row_type)
 	return expression_tree_walker(node, references_whole_row_of_type, row_type);
 }
 
-static List *
-parse_oid_strings(List *strings)
-{
-	List	   *oids = NIL;
-	ListCell   *lc;
-
-	foreach(lc, strings)
-		oids = lappend_oid(oids, atooid(lfirst(lc)));
-	return oids;
-}
-
 /*
  * Finds the stored queries and expressions that depend on the relations.  Returns a flat list with three strings for
  * each: the name of its object, its node tree, and the statement that drops the object.
@@ -486,8 +474,8 @@ find_incompatible_stored_queries(HtableTableMove *move)
 		"JOIN pg_rewrite r ON r.oid = objid WHERE refclassid = 'pg_class'::regclass "
 		"AND classid = 'pg_rewrite'::regclass AND rulename = '_RETURN') TABLE above";
 	SampleAndMergeRelations searched = {
-		parse_oid_strings(htable_move_run_sql(move, SQL_WITH_ANCESTORS "TABLE up")),
-		parse_oid_strings(htable_move_run_sql(move, "%s", with_views))
+		htable_query_oids(move->relid, SQL_WITH_ANCESTORS "TABLE up"),
+		htable_query_oids(move->relid, with_views)
 	};
 	List	   *rows = find_dependent_node_trees(move, with_views);
 	ListCell   *lc;
@@ -521,7 +509,7 @@ add_mirror_obstacle(HtableTableMove *move, const HtableMirror *mirror, char *sen
 static void
 find_mirror_obstacles(HtableTableMove *move)
 {
-	List	   *tables = parse_oid_strings(htable_move_run_sql(move, SQL_WITH_PARTITIONED_ANCESTORS "TABLE whole"));
+	List	   *tables = htable_query_oids(move->relid, SQL_WITH_PARTITIONED_ANCESTORS "TABLE whole");
 	ListCell   *lc;
 
 	foreach(lc, htable_mirrors_with_both_tables())

@@ -317,10 +317,9 @@ drop_local_indexes(const HtableTableMove *move)
 					(errmsg("dropping index \"%s\"", RelationGetRelationName(index)),
 					 errdetail_internal("%s", (char *) linitial(htable_move_run_sql(move, "SELECT pg_get_indexdef(%u)",
 																					indexid)))));
-		/* Detach the index from its parent index first; a partitioned index has no partition for a foreign table. */
-		if (index->rd_rel->relispartition)
-			IndexSetParentIndex(index, InvalidOid);
 		index_close(index, NoLock);
+		if (get_rel_relispartition(indexid))
+			htable_move_set_parent_index(indexid, InvalidOid);
 		if (OidIsValid(get_index_constraint(indexid)))
 			htable_move_run_sql(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s", move->qualified,
 								quote_identifier(get_rel_name(indexid)));
@@ -369,6 +368,10 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	htable_progress_begin("building indexes and statistics");
 	htable_move_build_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
+	/* A filled range hardly grows, and statements that prune it only at run time must not wait for HBase. */
+	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0 "
+							"AND pg_get_expr(relpartbound, oid) ~ '^FOR VALUES FROM (?!.*MAXVALUE)'") != NIL)
+		htable_migrate_set_option(move->relid, 0, "use_remote_estimate", "false");
 }
 
 static void

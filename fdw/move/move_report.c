@@ -54,6 +54,24 @@ warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *c
 						 format_type_with_typemod(column->typid, column->typmod))));
 }
 
+static void
+report_upserts_through_parent(const HtableTableMove *move)
+{
+	List	   *parents = htable_move_run_sql(move, "SELECT indrelid::regclass FROM pg_inherits "
+											  "JOIN pg_index ON indrelid = inhparent "
+											  "WHERE inhrelid = $1 AND indisunique");
+
+	if (list_length(parents) > 1)
+		ereport(WARNING,
+				(errmsg("ON CONFLICT can no longer name a constraint of table %s", (char *) linitial(parents)),
+				 errdetail("With a foreign partition, that is possible only for a table's sole unique index."),
+				 errhint("Use ON CONFLICT DO NOTHING, or insert into the partition itself.")));
+	else if (parents != NIL)
+		ereport(NOTICE,
+				(errmsg("table %s keeps its key, which psql now shows as invalid", (char *) linitial(parents)),
+				 errhint("ON CONFLICT needs \"htable_fdw\" among the preloaded libraries.")));
+}
+
 void
 htable_move_report_behavior_changes(const HtableTableMove *move)
 {
@@ -75,5 +93,6 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 		warn_if_key_sorts_differently(move, mapping->keys[i].column);
 	foreach(lc, htable_move_stored_columns(move->relid))
 		htable_warn_of_object_references(move->relid, lfirst_int(lc));
+	report_upserts_through_parent(move);
 	warn_of_missing_user_mappings(move, GetForeignServer(mapping->serverid));
 }

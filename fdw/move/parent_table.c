@@ -92,6 +92,7 @@ htable_add_parent(PG_FUNCTION_ARGS)
 	htable_migrate_set_option(move->relid, 0, "added_parent", has_table_name ? "true" : "table_name");
 	if (htable_move_run_sql(move, "SELECT 1 FROM pg_trigger WHERE tgrelid = $1") != NIL)
 		ereport(NOTICE, (errmsg("row triggers now get the name \"%s\" in TG_TABLE_NAME", get_rel_name(move->relid))));
+	htable_warn_of_published_partitions(psprintf("ftrelid = %u", move->relid));
 	/* Joins and GROUP BY are planned with the parent's own statistics. */
 	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0") != NIL)
 		htable_move_run_sql(move, "ANALYZE %s", move->qualified);

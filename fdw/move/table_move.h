@@ -105,6 +105,9 @@ extern void htable_move_raise_if_obstacles(const HtableTableMove *move, const ch
 
 /* ---- move_indexes.c ---- */
 
+/* Attaches a partition's index, or with InvalidOid detaches it.  Unique ancestors then become invalid. */
+extern void htable_move_set_parent_index(Oid indexid, Oid parent_index);
+
 /* Adds a local index to move->indexes, or returns why HBase cannot have it. */
 extern const char *htable_move_keep_index(HtableTableMove *move, Oid indexid);
 

@@ -10,9 +10,11 @@
 #include "plan.h"
 
 #include "access/table.h"
+#include "catalog/partition.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/planner.h"
 #include "parser/parsetree.h"
+#include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -124,11 +126,29 @@ htable_conflict_refuse_transition_tables(Oid relid)
 				 errdetail("A trigger on table \"%s\" has a transition table.", get_rel_name(relid))));
 }
 
+/* Only such a table can have both a key and foreign partitions, so others do not pay for a search. */
+static bool
+has_invalid_partitioned_index(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	List	   *indexes = rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? RelationGetIndexList(rel) : NIL;
+	bool		found = false;
+	ListCell   *lc;
+
+	/* PostgreSQL would take these locks later, and might only then learn of a move. */
+	foreach(lc, indexes)
+		LockRelationOid(lfirst_oid(lc), RowExclusiveLock);
+	foreach(lc, indexes)
+		found |= !get_index_isvalid(lfirst_oid(lc));
+	table_close(rel, NoLock);
+	return found;
+}
+
 static void
 accept_conflict_target(PlannerInfo *root, Oid relid)
 {
 	OnConflictExpr *conflict = root->parse->onConflict;
-	const HtableUniqueKey *key = htable_describe_unique_row_key(relid);
+	const HtableUniqueKey *key = htable_describe_unique_row_key(relid, has_invalid_partitioned_index(relid));
 	List	   *names;
 	char	   *index = "";
 
@@ -172,4 +192,40 @@ htable_plan_on_conflict_target(PlannerInfo *root)
 	if (unlikely(conflict != NULL) && (conflict->arbiterElems != NIL || OidIsValid(conflict->constraint)) &&
 		(conflict->action == ONCONFLICT_UPDATE || conflict->action == ONCONFLICT_NOTHING))
 		accept_conflict_target(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
+}
+
+/* ---- upserts that wait for the first move of a partition ---- */
+
+/* Registry of the partitioned tables whose running upserts have arbiter indexes, by OID. */
+static dlist_head arbitrated_tables = DLIST_STATIC_INIT(arbitrated_tables);
+
+void
+htable_note_partitioned_arbiters(EState *estate)
+{
+	ListCell   *lc;
+
+	foreach(lc, estate->es_opened_result_relations)
+	{
+		ResultRelInfo *target = lfirst(lc);
+		Relation	rel = target->ri_RelationDesc;
+
+		if (target->ri_onConflictArbiterIndexes != NIL && rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+			htable_registry_add(estate->es_query_cxt, &arbitrated_tables, (void *) (uintptr_t) rel->rd_id, target);
+	}
+}
+
+/* PostgreSQL would fail with an internal error. */
+void
+htable_refuse_outdated_arbiter(Oid partition)
+{
+	ListCell   *lc;
+
+	foreach(lc, dlist_is_empty(&arbitrated_tables) ? NIL : get_partition_ancestors(partition))
+	{
+		if (htable_registry_find(&arbitrated_tables, (void *) (uintptr_t) lfirst_oid(lc)) != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					 errmsg("partition \"%s\" was moved to HBase while the statement ran", get_rel_name(partition)),
+					 errhint("Repeat the transaction.")));
+	}
 }

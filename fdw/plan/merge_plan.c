@@ -285,7 +285,7 @@ static bool
 rewrite_merge_as_upsert(Query *query, HtableMergeAsUpsert *merge)
 {
 	RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
-	const HtableUniqueKey *key = htable_describe_unique_row_key(target->relid);
+	const HtableUniqueKey *key = htable_describe_unique_row_key(target->relid, false);
 	const char *obstacle;
 
 	if (key == NULL)

@@ -545,6 +545,7 @@ htable_check_table(PG_FUNCTION_ARGS)
 	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, get_relkind_objtype(get_rel_relkind(relid)), get_rel_name(relid));
 	relation = htable_open_relation(relid);
+	(void) htable_may_name_partition(relid, GetUserId(), true);
 	options = htable_table_options(relid);
 	check_table(relation, sample_rows, (ReturnSetInfo *) fcinfo->resultinfo);
 	if (options->updatable && options->shape == HTABLE_SHAPE_ROW)

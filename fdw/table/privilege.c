@@ -15,11 +15,38 @@
 #include "utils/rls.h"
 #include "utils/syscache.h"
 
+Oid
+htable_added_parent(Oid relid)
+{
+	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && get_rel_relispartition(relid) &&
+		htable_option_given(GetForeignTable(relid)->options, "added_parent") != NULL ?
+		get_partition_parent(relid, true) : InvalidOid;
+}
+
+/* GRANT ON ALL TABLES reaches the partition, which can have no policy.  Its owner needs it for moves and dumps. */
+bool
+htable_may_name_partition(Oid relid, Oid role, bool raises)
+{
+	Oid			parent = htable_added_parent(relid);
+
+	if (likely(!OidIsValid(parent)) || check_enable_rls(parent, role, true) != RLS_ENABLED ||
+		has_privs_of_role(role, GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid))))
+		return true;
+	if (raises)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for foreign table %s", get_rel_name(relid)),
+				 errdetail("Its parent \"%s\" has row security.", get_rel_name(parent)),
+				 errhint("Name the parent instead.")));
+	return false;
+}
+
 /* May the current role select the column `name`, or the whole table if `name` is NULL? */
 static bool
 role_may_select_column(Oid relid, const char *name)
 {
-	if (check_enable_rls(relid, InvalidOid, true) == RLS_ENABLED)
+	if (check_enable_rls(relid, InvalidOid, true) == RLS_ENABLED ||
+		!htable_may_name_partition(relid, GetUserId(), false))
 		return false;
 	return pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) == ACLCHECK_OK ||
 		(name != NULL && pg_attribute_aclcheck(relid, get_attnum(relid, name), GetUserId(), ACL_SELECT) == ACLCHECK_OK);

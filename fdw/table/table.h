@@ -227,6 +227,12 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 
 /* ---- privilege.c: which keys and values messages may show to the current role ---- */
 
+/* Returns the parent that htable_add_parent has put over a relation, or InvalidOid. */
+extern Oid	htable_added_parent(Oid relid);
+
+/* Returns false, or raises 42501, if naming the relation would lead the role around that parent's row security. */
+extern bool htable_may_name_partition(Oid relid, Oid role, bool raises);
+
 /* Placeholder in messages for a key that the role may not read. */
 #define HTABLE_KEY_WITHHELD	"<insufficient privilege>"
 

@@ -57,6 +57,7 @@ htableIsForeignRelUpdatable(Relation rel)
 	HtableMapping *mapping;
 	const char *hint;
 
+	htable_refuse_outdated_arbiter(RelationGetRelid(rel));
 	mapping = htable_mapping_try(RelationGetRelid(rel));
 	if (mapping == NULL)
 		return !htable_is_file_table(RelationGetRelid(rel)) && htable_table_options(RelationGetRelid(rel))->updatable ?

@@ -281,6 +281,9 @@ htableBeginForeignInsert(ModifyTableState *mtstate, ResultRelInfo *relinfo)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot move rows into foreign table \"%s\", which the statement updates, too",
 						RelationGetRelationName(relinfo->ri_RelationDesc))));
+	/* COPY checks privileges before it loads the library. */
+	if (plan == NULL && relinfo->ri_RootResultRelInfo == NULL)
+		(void) htable_may_name_partition(RelationGetRelid(relinfo->ri_RelationDesc), GetUserId(), true);
 	begin_insert(mtstate, relinfo, relinfo->ri_returningList, false);
 	if (plan != NULL)
 		refuse_syscolumns(relinfo->ri_returningList, linitial_int(plan->resultRelations),

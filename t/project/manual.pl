@@ -41,7 +41,7 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
 	queries => ['sale'], tables => [qw(visitor reading point trace)], transactions => [qw(counter person stock)]);
 my %CREATES = (README => ['book'], clients => ['novel'], indexes => ['member'],
-	loading => ['reading'], migrations => [qw(orders iot:reading event_2023)],
+	loading => ['reading'], migrations => [qw(orders iot:reading event_2025_12 event_2026_12)],
 	transactions => ['account'], functions => [qw(customer invoice crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.

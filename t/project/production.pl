@@ -97,6 +97,12 @@ step('an unsent COMMIT', postgres => 1, 'INSERT INTO event VALUES (500), (501)',
 set_timestamp_limit(2000);
 step('... arrives', reader => 1303, 'SELECT count(*) FROM event');
 
+step('an upsert beside a moved partition', owner => '1,2; 11,2',
+	'CREATE TABLE visit (id int PRIMARY KEY, n int DEFAULT 1) PARTITION BY RANGE (id)',
+	'CREATE TABLE old PARTITION OF visit FOR VALUES FROM (0) TO (10); CREATE TABLE recent PARTITION OF visit DEFAULT',
+	'INSERT INTO visit VALUES (1), (11)', q{SELECT ext.htable_move('old', 'hbase')},
+	'INSERT INTO visit VALUES (1), (11) ON CONFLICT (id) DO UPDATE SET n = visit.n + 1 RETURNING *');
+
 # ---- copies ----
 
 step('a mirror', postgres => 2000, q{SELECT ext.htable_mirror('item', 'item_here')},

@@ -1,0 +1,88 @@
+/*
+ * run_sql.c
+ *		Runs the statements and catalog queries of DDL.
+ *
+ * Each takes the latest snapshot: that of a REPEATABLE READ transaction would miss the rows and the catalog entries
+ * that others committed before a lock was granted.
+ */
+#include "base.h"
+
+#include "access/xact.h"
+#include "catalog/pg_type.h"
+#include "executor/spi.h"
+#include "utils/guc.h"
+#include "utils/snapmgr.h"
+
+/* Names and values of the settings that could affect a result. */
+static const char *const neutral_settings[][2] = {
+	{"search_path", "pg_catalog, pg_temp"},
+	{"extra_float_digits", "3"},
+	{"default_tablespace", ""},
+	{"constraint_exclusion", "off"},
+	{"jit", "off"},
+	{"quote_all_identifiers", "off"},
+	{"htable_fdw.as_of", ""},
+	{"htable_fdw.write_mode", "options"},
+};
+
+void
+htable_override_setting(const char *name, const char *value)
+{
+	(void) set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+}
+
+int
+htable_use_neutral_settings(void)
+{
+	int			level = NewGUCNestLevel();
+
+	for (int i = 0; i < lengthof(neutral_settings); i++)
+		htable_override_setting(neutral_settings[i][0], neutral_settings[i][1]);
+	return level;
+}
+
+List *
+htable_run_sql(Oid object, const char *statement)
+{
+	Datum		argument = ObjectIdGetDatum(object);
+	MemoryContext context = CurrentMemoryContext;
+	List	   *values = NIL;
+	SPIPlanPtr	plan;
+
+	SPI_connect();
+	if ((plan = SPI_prepare(statement, 1, &(Oid) {OIDOID})) == NULL ||
+		SPI_execute_snapshot(plan, &argument, NULL, GetLatestSnapshot(), InvalidSnapshot, false, true, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", statement);
+	MemoryContextSwitchTo(context);
+	for (uint64 i = 0; SPI_tuptable != NULL && i < SPI_processed; i++)
+	{
+		char	   *value = SPI_getvalue(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1);
+
+		if (value != NULL)
+			values = lappend(values, value);
+	}
+	SPI_finish();
+	CommandCounterIncrement();
+	return values;
+}
+
+List *
+htable_query(Oid object, const char *query)
+{
+	int			level = htable_use_neutral_settings();
+	List	   *values = htable_run_sql(object, query);
+
+	AtEOXact_GUC(false, level);
+	return values;
+}
+
+List *
+htable_query_oids(Oid object, const char *query)
+{
+	List	   *oids = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_query(object, query))
+		oids = lappend_oid(oids, atooid(lfirst(lc)));
+	return oids;
+}

@@ -1,0 +1,109 @@
+/*
+ * migrate_partitions.c
+ *		Keeps partitioned tables right when DDL changes them beside their foreign partitions.
+ *
+ * A unique index of a partitioned table is invalid while a partition is in HBase, as after ALTER TABLE ONLY.  New local
+ * partitions still get it, and pg_dump restores it.
+ */
+#include "migrate.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/index.h"
+#include "catalog/indexing.h"
+#include "catalog/partition.h"
+#include "catalog/pg_inherits.h"
+#include "storage/lmgr.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+/* index_set_state_flags would also end the index's role as the replica identity. */
+void
+htable_set_partitioned_index_valid(Oid index, bool is_valid)
+{
+	Relation	catalog = table_open(IndexRelationId, RowExclusiveLock);
+	HeapTuple	tuple = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+
+	Assert(htable_holds_lock(IndexGetRelation(index, false), ShareUpdateExclusiveLock));
+	((Form_pg_index) GETSTRUCT(tuple))->indisvalid = is_valid;
+	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	table_close(catalog, RowExclusiveLock);
+	CacheInvalidateRelcacheByRelid(IndexGetRelation(index, false));
+	CommandCounterIncrement();
+}
+
+/* Makes an index valid if each partition has a valid one attached, and then tries its parent. */
+static void
+validate_if_complete(Oid index)
+{
+	LockRelationOid(IndexGetRelation(index, false), ShareUpdateExclusiveLock);
+	if (htable_query(index, "SELECT 1 FROM pg_index p WHERE indexrelid = $1 AND NOT indisvalid "
+					 "AND (SELECT count(*) FROM pg_inherits WHERE inhparent = p.indrelid) = (SELECT count(*) "
+					 "FROM pg_inherits JOIN pg_index ON indexrelid = inhrelid "
+					 "WHERE inhparent = $1 AND indisvalid)") == NIL)
+		return;
+	htable_set_partitioned_index_valid(index, true);
+	if (get_rel_relispartition(index))
+		validate_if_complete(get_partition_parent(index, true));
+}
+
+/* A dropped partition no longer names its parent, but has locked it. */
+void
+htable_validate_partitioned_indexes(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_query_oids(InvalidOid, "SELECT indexrelid FROM pg_partitioned_table "
+								  "JOIN pg_index ON indrelid = partrelid WHERE NOT indisvalid"))
+	{
+		if (htable_holds_lock(IndexGetRelation(lfirst_oid(lc), true), ShareUpdateExclusiveLock))
+			validate_if_complete(lfirst_oid(lc));
+	}
+}
+
+void
+htable_check_partition_of_added_parent(Oid parent, Oid added)
+{
+	Oid			first = get_default_partition_oid(parent);
+	ListCell   *lc;
+
+	if (first == added || htable_added_parent(first) != parent ||
+		list_length(find_inheritance_children(parent, NoLock)) != 2)
+		return;
+	foreach(lc, htable_load_index_definitions(first))
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+
+		if (index->is_unique)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot add a second partition to table \"%s\"", get_rel_name(parent)),
+					 errdetail("Unique index \"%s\" would hold only within foreign table \"%s\".",
+							   index->name, get_rel_name(first)),
+					 errhint("Drop it first.")));
+	}
+	ereport(NOTICE,
+			(errmsg("index commands on table \"%s\" no longer reach foreign table \"%s\"",
+					get_rel_name(parent), get_rel_name(first)),
+			 errdetail("With a second partition, aggregates are not pushed down, and the parent cannot be removed.")));
+}
+
+void
+htable_warn_of_published_partitions(const char *condition)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_query_oids(InvalidOid, psprintf(
+		"SELECT DISTINCT ftrelid FROM pg_publication p, pg_foreign_table, pg_partition_ancestors(ftrelid) "
+		"JOIN pg_class c ON c.oid = relid WHERE %s AND relkind = 'p' AND (puballtables "
+		"OR (p.oid, c.oid) IN (SELECT prpubid, prrelid FROM pg_publication_rel) "
+		"OR (p.oid, relnamespace) IN (SELECT pnpubid, pnnspid FROM pg_publication_namespace)) ORDER BY 1", condition)))
+	{
+		if (htable_is_hbase_foreign_table(lfirst_oid(lc)))
+			ereport(WARNING,
+					(errmsg("the changes of foreign partition \"%s\" are not published", get_rel_name(lfirst_oid(lc))),
+					 errdetail("Its rows are in HBase, and not in PostgreSQL's WAL."),
+					 errhint("Publish a mirror of it, which htable_mirror() creates.")));
+	}
+}
