@@ -8,7 +8,6 @@
  * columns that are added later, is the family that most columns are in.
  */
 #include "import.h"
-#include "import.h"
 #include "sample.h"
 
 #include "access/htup_details.h"

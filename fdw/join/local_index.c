@@ -184,7 +184,8 @@ static bool
 adapt_index_path(PlannerInfo *root, IndexPath *path, IndexOptInfo *index)
 {
 	Bitmapset  *unordered = NULL;
-	bool		has_equality = false;
+	Bitmapset  *has_equality = NULL;
+	Bitmapset  *has_filter = NULL;
 	List	   *kept = NIL;
 	ListCell   *lc;
 
@@ -200,15 +201,21 @@ adapt_index_path(PlannerInfo *root, IndexPath *path, IndexOptInfo *index)
 		bool		differs = path->indexinfo->indexcollations[clause->indexcol] != own;
 
 		/* A comparison of rows may go on into a column with another collation. */
-		if (clause->indexcols != NIL || (differs && (clause = equality_in_collation(root, clause, own)) == NULL))
+		for (int i = 0; i < list_length(clause->indexcols); i++)
+			differs |= bms_is_member(list_nth_int(clause->indexcols, i), unordered);
+		if (differs && (clause = equality_in_collation(root, clause, own)) == NULL)
+		{
+			has_filter = bms_add_member(has_filter, lfirst_node(IndexClause, lc)->indexcol);
 			continue;
+		}
 		kept = lappend(kept, clause);
-		has_equality |= differs;
+		has_equality = differs ? bms_add_member(has_equality, clause->indexcol) : has_equality;
 		/* A single value is in order in every collation. */
 		if (IsA(linitial_node(RestrictInfo, clause->indexquals)->clause, OpExpr))
 			unordered = bms_del_member(unordered, clause->indexcol);
 	}
-	if (!has_equality)
+	/* The path's cost holds only if each new filter is on a column that an equality fixes. */
+	if (has_equality == NULL || !bms_is_subset(has_filter, has_equality))
 		return false;
 	path->indexinfo = index;
 	path->indexclauses = kept;

@@ -137,6 +137,10 @@ send_once(HtableRedoSender *sender, HtableConnection *connection, const rc_journ
 	return status != RC_OK ? RC_FAILED : take_results(sender, item->table, worst);
 }
 
+/* An item above this size is sent in plain batches after so many lost responses. */
+#define MIN_OVERSIZED_BYTES		(1024 * 1024)
+#define MAX_LOST_JOINT_CALLS	3
+
 /* Sends an item, and again while responses are lost.  Returns false if that fails. */
 static bool
 send_until_answered(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
@@ -144,6 +148,7 @@ send_until_answered(HtableRedoSender *sender, HtableConnection *connection, cons
 {
 	rc_writer_config config = {.durability = item->durability};
 	int64		began = sender->heard_at = htable_session_now(connection);
+	int			losses = 0;
 	bool		has_endpoint;
 
 	/* The COMMIT's HtableSender has made the cache's entry, so this allocates nothing after the commit record. */
@@ -165,6 +170,9 @@ send_until_answered(HtableRedoSender *sender, HtableConnection *connection, cons
 			spent > (QueryCancelPending || ProcDiePending ? PATIENCE_MS :
 					 htable_session_options(connection)->operation_timeout))
 			return outcome == RC_APPLIED;
+		/* A server may reset the connection of an oversized request before its answer can be read. */
+		if (item->change.len > MIN_OVERSIZED_BYTES && ++losses == MAX_LOST_JOINT_CALLS)
+			config.endpoint = RC_ENDPOINT_ABSENT;
 		htable_host_pause(htable_session_host(connection), began + spent + Min(MIN_PAUSE_MS + spent, MAX_PAUSE_MS));
 	}
 	return false;

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "commands/dbcommands.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "portability/instr_time.h"
 #include "storage/fd.h"
@@ -354,11 +355,15 @@ static void
 begin_session_label(HtableHost *host)
 {
 	const char *role = GetUserNameFromId(GetSessionUserId(), true);
+	const char *utf8;
 
 	host->label_prefix = snprintf(host->label, sizeof(host->label),
 								  "postgresql pid=%d database=%s role=%s application_name=",
 								  MyProc->lockGroupLeader != NULL ? MyProc->lockGroupLeader->pid : MyProcPid,
 								  get_database_name(MyDatabaseId), role != NULL ? role : "");
+	if (!pg_verify_mbstr(PG_UTF8, host->label, host->label_prefix, true) &&
+		(utf8 = htable_text_to_utf8(host->label)) != NULL && strlen(utf8) + NAMEDATALEN <= sizeof(host->label))
+		host->label_prefix = strlcpy(host->label, utf8, sizeof(host->label));
 	host->hooks.session_label = host_session_label;
 }
 

@@ -36,6 +36,9 @@ for my $sql ($page,
 }
 cmp_ok(examined(plan_of($t->connect, $page)), '<=', 200, 'a page reads few rows, even if it loads the library');
 unlike(plan_of($db, $page =~ s/sale/twin.sale/r), qr/Index Cond/, 'a statement without a foreign table keeps its plan');
+like(plan_of($db, q{SELECT FROM sale f JOIN paged l USING (k) WHERE f.k = 'a1003' AND (l.n, l.tag) > (5, '')}),
+	qr/Index Cond: .*ROW/, 'a comparison of later columns stays in the index')
+	if $db->do('CREATE TABLE paged AS TABLE plain; CREATE INDEX ON paged (k, n, tag); ANALYZE paged');
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my (@wrong, @dearer, $improved);

@@ -39,4 +39,6 @@ is($u->stored, '', '... as a whole');
 $u->refuse(0);
 restart_with_limit('unlimited');
 is($pg->value('SELECT count(*) FROM debit JOIN credit USING (k)'), 1, 'with room, the first COMMIT arrives');
+restart_with_limit(8_000_000);
+is($pg->refusal('DROP EXTENSION htable_fdw CASCADE'), 'no error', 'without unsent COMMITs, DROP needs no room');
 done_testing();
