@@ -4,8 +4,9 @@
  *
  * HBase has no snapshot, so a concurrent update can move a row before others that the scan has already returned.  The
  * scan then returns that row late, but before all that remain (source/index_batches.c).  The first n rows of the query
- * are therefore the right ones, and only their order may be wrong.  So the plan takes LIMIT + OFFSET rows, and sorts
- * these again.  Nothing else may rely on the order, which rules out merge joins, groups and windows.
+ * are therefore the right ones, except that the last of them may lack some of its partners in a join.  The plan takes
+ * LIMIT + OFFSET rows, and sorts these again.  Nothing else may rely on the order, which rules out merge joins, groups
+ * and windows.
  */
 #include "plan.h"
 

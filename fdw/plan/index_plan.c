@@ -180,7 +180,7 @@ wants_first_rows_in_order(PlannerInfo *root, RelOptInfo *rel)
 	if (!htable_enable_index_batches || root->sort_pathkeys == NIL || !htable_limit_counts_joined_rows(root) ||
 		root->tuple_fraction <= 0 || rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
 		return false;
-	return !htable_may_merge_by_query_order(root, rel) &&
+	return !(IS_OTHER_REL(rel) && info->has_changing_hash) && !htable_may_merge_by_query_order(root, rel) &&
 		(clauses_an_index_could_serve(&info->restrictions) != NIL ||
 		 htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false).pathkeys == NIL);
 }
@@ -364,13 +364,14 @@ List *
 htable_index_plan_batches(HtableClauseContext *cx, const HtableIndexOrder *order)
 {
 	bool		counts_rows = htable_limit_counts_rows_of(cx->root, cx->rel);
-	bool		is_bounded = counts_rows && htable_may_test_quals_twice(cx->rel) &&
+	bool		tests_quals = htable_may_test_quals_twice(cx->rel);
+	bool		is_bounded = counts_rows && tests_quals &&
 		list_length(order->sort_keys) == list_length(cx->root->sort_pathkeys);
 
 	/* The list's members are in the order of the enum HtableIndexBatchesPlanItem. */
 	return list_concat(list_make5(makeInteger(order->fixed_parts), makeInteger(order->sorted_parts),
 								  makeBoolean(order->has_all_sort_keys), makeBoolean(order->reversed),
 								  makeInteger(order->wrap_byte)),
-					   list_make3(order->sort_keys, makeBoolean(is_bounded),
+					   list_make4(order->sort_keys, makeBoolean(tests_quals), makeBoolean(is_bounded),
 								  counts_rows || order->sort_keys != NIL ? htable_push_limit(cx) : NIL));
 }

@@ -67,6 +67,7 @@ typedef enum HtableIndexBatchesPlanItem
 	 */
 	HTABLE_BATCHES_WRAP_BYTE,
 	HTABLE_BATCHES_SORT_KEYS,	/* An OidList for each sort key: column number, operator, collation, NULLS FIRST. */
+	HTABLE_BATCHES_TESTS_QUALS, /* Boolean: the scan's quals may be tested before the sort, too. */
 	HTABLE_BATCHES_IS_BOUNDED,	/* Boolean: the query takes at most LIMIT rows that pass the scan's quals. */
 	HTABLE_BATCHES_LIMIT		/* IntList like HTABLE_PRIVATE_LIMIT, for the size of the first batch; may be NIL. */
 } HtableIndexBatchesPlanItem;

@@ -257,10 +257,11 @@ static bool
 sort_batch(IndexBatchStage *stage, HtableSourceRow *row)
 {
 	ForeignScanState *node = stage->source.desc->node;
+	bool		tests_quals = boolVal(batches_plan_item(stage, HTABLE_BATCHES_TESTS_QUALS));
 
 	while (next_new_row(stage, row))
 	{
-		if (stage->bound == 0 || htable_slot_passes_quals(node, node->ss.ps.qual))
+		if (!tests_quals || htable_slot_passes_quals(node, node->ss.ps.qual))
 			tuplesort_puttupleslot(stage->collected, node->ss.ss_ScanTupleSlot);
 		else
 			InstrCountFiltered1(node, 1);
@@ -268,6 +269,8 @@ sort_batch(IndexBatchStage *stage, HtableSourceRow *row)
 	}
 	if (row->awaited != NULL)
 		return false;
+	/* The query may never ask again, and must then not count as one that still reads. */
+	htable_source_each(stage->source.input, close, HTABLE_CLOSE_RUN);
 	tuplesort_performsort(stage->collected);
 	stage->sorted = stage->collected;
 	stage->sorted_left = stage->bound > 0 ? stage->bound : PG_INT64_MAX;

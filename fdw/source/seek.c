@@ -177,14 +177,14 @@ open_input_for_ranges(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
 
 /* Returns the part of the ranges that the next read covers. */
 static HtableRangeSet *
-next_slice(SeekStage *seek, HtableRangeSet *ranges)
+next_slice(SeekStage *seek, HtableRangeSet *ranges, int64 rows)
 {
 	rc_read		settings = {.charge = htable_budget(),.scan_concurrency = 1};
 
 	seek->slice_end.len = 0;
 	if (seek->counting == READ_IN_SLICES && ranges->nranges > 0)
 		seek->slice_end = htable_find_nth_key(seek->source.desc, ranges,
-											  (rc_read) {.reversed = true,.limit = seek->batch}, &settings);
+											  (rc_read) {.reversed = true,.limit = rows}, &settings);
 	return seek->slice_end.len == 0 ? ranges :
 		htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GE, seek->slice_end));
 }
@@ -310,7 +310,7 @@ split_top_interval_by_sign(SeekStage *seek, HtableRangeSet *ranges)
 
 	/* The stack has at most two key intervals for each signed key part, which is what seek_stage_open allocates. */
 	Assert(seek->npieces <= 1 + 2 * whole.level);
-	if (head == NULL && !buffer_complete_key_prefixes(seek, next_slice(seek, ranges), nparts, &key))
+	if (head == NULL && !buffer_complete_key_prefixes(seek, next_slice(seek, ranges, seek->batch), nparts, &key))
 	{
 		drop_exhausted_keys(seek);
 		return;
@@ -354,7 +354,7 @@ groups_are_small(SeekStage *seek, HtableRangeSet *ranges)
 	const HtableMapping *mapping = seek->source.desc->mapping;
 	int64		left = HTABLE_READ_COST_IN_ROWS * Max(mapping->options->salt_buckets, 1) +
 		MIN_SMALL_GROUPS * (seek->needed - 1);
-	bool		is_open = open_input_for_ranges(seek, ranges, left);
+	bool		is_open = open_input_for_ranges(seek, next_slice(seek, ranges, left), left);
 	const HtableRangeSet *group = NULL;
 	HtableSourceRow row = {0};
 	int			ngroups = 0;
@@ -464,14 +464,15 @@ way_to_count_rejections(const SeekStage *seek)
 		TEST_ROWS_HERE : READ_IN_SLICES;
 }
 
-/* Rejections count only if the stage can turn to a forward scan, and if the statement's budget allows that. */
+/* Rejections count only if the stage can turn to a forward scan, and if the statement's budget easily allows it. */
 static void
 begin_counting_rejections(SeekStage *seek, const List *planned)
 {
 	int			rows = intVal(list_nth(planned, HTABLE_SEEK_ROWS));
+	HtableCharge charge = htable_budget();
 	bool		counts = seek->reversed && seek->group_parts > 0 &&
 		!boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED)) &&
-		(htable_examined_rows_limit < 0 || rows < htable_examined_rows_limit);
+		(charge == NULL || rows < charge(0) / 2);
 
 	seek->counting = counts ? way_to_count_rejections(seek) : NOTHING_IS_HIDDEN;
 	seek->rejections_left = counts ? MAX_SHARE_OF_REJECTED_ROWS * rows + HTABLE_READ_COST_IN_ROWS : PG_INT64_MAX / 2;
@@ -530,7 +531,7 @@ open_next_key_interval(SeekStage *seek)
 		}
 		if (seek->group_parts > 0)
 			seek->rows_returned = 0;
-		ranges = next_slice(seek, ranges);
+		ranges = next_slice(seek, ranges, seek->batch);
 		seek->is_open = ranges->nranges > 0 &&
 			open_input_for_ranges(seek, ranges, seek->group_parts > 0 ? seek->batch :
 								  seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : 0);

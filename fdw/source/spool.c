@@ -104,8 +104,13 @@ planned_cache_estimate(const RescanCacheStage *spool, HtableSpoolEstimate what)
 {
 	List	   *estimates = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_SPOOL);
 	const HtableIndex *index = spool->source.desc->index;
+	const List *batches = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_INDEX_BATCHES);
+	bool		by_index = what == HTABLE_SPOOL_RUN_COST && index != NULL && !index->is_lost;
 
-	if (estimates == NIL || (what == HTABLE_SPOOL_RUN_COST && index != NULL && !index->is_lost))
+	/* A scan in the order of an index reads only a page of the entries that its total cost counts. */
+	if (by_index && batches != NIL && list_nth(batches, HTABLE_BATCHES_SORT_KEYS) != NIL)
+		return foreign_scan_plan(spool)->scan.plan.startup_cost;
+	if (estimates == NIL || by_index)
 		return what == HTABLE_SPOOL_BYTES ? 0 : foreign_scan_plan(spool)->scan.plan.total_cost;
 	return DatumGetFloat8(list_nth_node(Const, estimates, what)->constvalue);
 }

@@ -34,7 +34,7 @@ for my $sql ("$join $page", "$join $page OFFSET 7", "$join ORDER BY place DESC, 
 	"SELECT place FROM message m WHERE room = 1 AND EXISTS (SELECT FROM author WHERE id = author AND name > '8') $page",
 	"SELECT place FROM message m WHERE room = 1 AND author NOT IN (SELECT id FROM author WHERE name > '8') $page",
 	"SELECT m.place + r.place FROM message m JOIN message r ON r.id = m.author WHERE m.room = 2 $page",
-	"SELECT place FROM generate_series(0, 1) r, LATERAL ($join + r $page) p")
+	"SELECT place FROM generate_series(0, 3) r, LATERAL ($join + r $page) p")
 {
 	is(places($sql), places(of_twin($sql)), $sql);
 	cmp_ok(examined($sql), '<', 400, '... reads few rows');
