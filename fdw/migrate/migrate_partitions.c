@@ -18,6 +18,8 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "fdw/index/maintain.h"
+
 /* index_set_state_flags would also end the index's role as the replica identity. */
 void
 htable_set_partitioned_index_valid(Oid index, bool is_valid)
