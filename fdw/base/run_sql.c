@@ -70,8 +70,12 @@ List *
 htable_query(Oid object, const char *query)
 {
 	int			level = htable_use_neutral_settings();
-	List	   *values = htable_run_sql(object, query);
+	List	   *values;
 
+	/* A result may be parsed again. */
+	htable_override_setting("datestyle", "ISO");
+	htable_override_setting("intervalstyle", "postgres");
+	values = htable_run_sql(object, query);
 	AtEOXact_GUC(false, level);
 	return values;
 }

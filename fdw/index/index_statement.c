@@ -38,9 +38,21 @@ refuse_expiring_cells(HtableConnection *connection, const HtableMapping *table)
 	htable_refuse_bypass_of_indexes(table->relid, reason, "Drop the indexes, or remove the TTL and run REINDEX.");
 }
 
-HtableIndexSet *
-htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *table, HtableWriteMode mode)
+static void
+check_hbase_table(HtableIndexSet *set)
 {
+	if (htable_table_may_have_ttl(set->connection, set->table->table_name))
+		refuse_expiring_cells(set->connection, set->table);
+	htable_check_read_permissions(set->connection, set->table, true);
+	set->table_is_checked = true;
+}
+
+HtableIndexSet *
+htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *table, HtableWriteMode mode,
+							   bool may_be_pruned)
+{
+	HtableIndexSet *set;
+
 	htable_refuse_other_indexes(connection, table->table_name, table->relid);
 	if (mode == HTABLE_WRITE_THROUGH)
 		htable_refuse_if_indexes_in_doubt(table->serverid, table->table_name);
@@ -49,10 +61,10 @@ htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *tabl
 	if (mode != HTABLE_WRITE_TRANSACTION)
 		htable_refuse_bypass_of_indexes(table->relid, "Only write mode \"transaction\" maintains indexes.",
 										"Use that mode, or load the rows first and create the indexes afterwards.");
-	if (htable_table_may_have_ttl(connection, table->table_name))
-		refuse_expiring_cells(connection, table);
-	htable_check_read_permissions(connection, table, true);
-	return htable_index_set_open(connection, table, table->own_indexes);
+	set = htable_index_set_open(connection, table, table->own_indexes);
+	if (!may_be_pruned)
+		check_hbase_table(set);
+	return set;
 }
 
 /* Does the change give a value to one indexed column, and NULL to none? */
@@ -101,6 +113,8 @@ htable_indexes_note_change(HtableIndexSet *set, CommandId command, uint64 epoch,
 {
 	MemoryContext caller = MemoryContextSwitchTo(set->row_context);
 
+	if (!set->table_is_checked)
+		check_hbase_table(set);
 	if (set->has_unique)
 		htable_pending_note_epoch(htable_pending_find(set->table->serverid, set->table->table_name), epoch);
 	htable_foreach_index(each, set)

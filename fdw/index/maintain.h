@@ -38,6 +38,7 @@ typedef struct HtableIndexSet
 	HtableMapping *table;		/* Its indexed columns have no domains, so decoding them runs no user's code. */
 	List	   *cells;			/* The indexed HtableColumns that are cells. */
 	bool		has_unique;
+	bool		table_is_checked;	/* The statement has checked the TTLs and permissions of the HBase table. */
 	keymap_hash *late_changes;	/* The rc_netrows of an incomplete commit by row key, while it is being finished. */
 	int			n;
 	HtableMaintainedIndex indexes[FLEXIBLE_ARRAY_MEMBER];
@@ -175,9 +176,12 @@ extern void htable_refuse_second_writer(Oid relid, const char *table_name);
 /* Returns why cells of the table may expire, or NULL.  `families` may be NULL. */
 extern const char *htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families);
 
-/* Returns the indexes that a writing statement must maintain, or NULL.  Raises 0A000 if it would bypass any. */
+/*
+ * Returns the indexes that a writing statement must maintain, or NULL.  Raises 0A000 if it would bypass any.  For a
+ * partition that may be pruned at run time, HBase is asked only at the first change.
+ */
 extern HtableIndexSet *htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *table,
-													  HtableWriteMode mode);
+													  HtableWriteMode mode, bool may_be_pruned);
 
 /* Records the entries of a change that the statement has buffered.  `epoch` is that of HtableModify. */
 extern void htable_indexes_note_change(HtableIndexSet *set, CommandId command, uint64 epoch, rc_bytes key,

@@ -562,7 +562,7 @@ detaches_foreign_partition(const AlterTableStmt *stmt)
 {
 	const AlterTableCmd *command = stmt->cmds != NIL ? linitial(stmt->cmds) : NULL;
 
-	return command != NULL &&
+	return command != NULL && OidIsValid(RangeVarGetRelid(stmt->relation, NoLock, true)) &&
 		(command->subtype == AT_DetachPartition || command->subtype == AT_DetachPartitionFinalize) &&
 		htable_hbase_tables_among_inheritors(RangeVarGetRelid(((PartitionCmd *) command->def)->name, NoLock, true));
 }
@@ -573,10 +573,11 @@ check_partitioned_tables(const Node *stmt, bool is_drop)
 	const char *publication = IsA(stmt, CreatePublicationStmt) ? ((const CreatePublicationStmt *) stmt)->pubname :
 		IsA(stmt, AlterPublicationStmt) ? ((const AlterPublicationStmt *) stmt)->pubname : NULL;
 
-	if (is_drop ? htable_query(InvalidOid, "SELECT 1 FROM pg_event_trigger_dropped_objects() "
-							   "WHERE object_type = 'foreign table'") != NIL :
-		IsA(stmt, AlterTableStmt) && detaches_foreign_partition((const AlterTableStmt *) stmt))
+	if (is_drop && htable_query(InvalidOid, "SELECT 1 FROM pg_event_trigger_dropped_objects() "
+								"WHERE object_type = 'foreign table'") != NIL)
 		htable_validate_partitioned_indexes();
+	else if (!is_drop && IsA(stmt, AlterTableStmt) && detaches_foreign_partition((const AlterTableStmt *) stmt))
+		htable_after_foreign_detach(RangeVarGetRelid(((const AlterTableStmt *) stmt)->relation, NoLock, false));
 	else if (IsA(stmt, CreateSchemaStmt) ||
 			 ((IsA(stmt, CreateStmt) || IsA(stmt, CreateForeignTableStmt)) && ((const CreateStmt *) stmt)->partbound))
 		verify_created_partitions();

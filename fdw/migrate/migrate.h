@@ -255,6 +255,13 @@ extern void htable_set_partitioned_index_valid(Oid index, bool is_valid);
 /* Validates the complete indexes of the partitioned tables that the transaction has locked. */
 extern void htable_validate_partitioned_indexes(void);
 
+/* Return the name of the own index that stands for an ancestor's unique index, or NULL; and refuse to drop it alone. */
+extern const char *htable_copy_of_unique_index(Oid partition, Oid index);
+extern void htable_refuse_drop_of_index_copy(Oid relid, const HtableIndexDefinition *index);
+
+/* Validates indexes after DETACH PARTITION, and warns if ATTACH could not undo it, except in htable_remove_parent. */
+extern void htable_after_foreign_detach(Oid parent);
+
 /* Raises 0A000 if a second partition under an added parent would end a unique index, or else says what changes. */
 extern void htable_check_partition_of_added_parent(Oid parent, Oid added);
 

@@ -132,12 +132,26 @@ htable_migrate_verify_constraints(HtableMigration *migration)
 				 errtablecol(rel, violated->attnum)));
 }
 
+/* Shows by a query, which can use key ranges, that no row of a foreign table belongs to another partition. */
+static bool
+is_known_to_lack_rows_of(Oid relid, Oid partition)
+{
+	const List *query = htable_query(relid, psprintf("SELECT format('SELECT 1 FROM ONLY %%s WHERE %%s LIMIT 1', "
+													 "$1::regclass, pg_get_partition_constraintdef(%u)) FROM pg_class "
+													 "WHERE oid = $1 AND pg_get_userbyid(relowner) = current_user "
+													 "AND has_schema_privilege(relnamespace, 'USAGE')", partition));
+
+	return query != NIL && htable_table_options(relid)->full_scan == HTABLE_FULL_SCAN_ALLOW &&
+		htable_query(relid, linitial(query)) == NIL;
+}
+
 /* ---- partition bounds ---- */
 
 /* Verifies the rows of the foreign tables against a partition bound that refers to the columns of `ancestor`. */
 static void
-verify_rows_in_partition_bound(List *tables, List *bound, Relation ancestor, bool is_default)
+verify_rows_in_partition_bound(List *tables, List *bound, Relation ancestor, Oid new_sibling)
 {
+	bool		is_default = OidIsValid(new_sibling);
 	ListCell   *lc;
 
 	if (bound == NIL)
@@ -150,6 +164,7 @@ verify_rows_in_partition_bound(List *tables, List *bound, Relation ancestor, boo
 		HtableConstraint *constraint = htable_constraint_make(rel, linitial(mapped), NULL);
 
 		if (!PartConstraintImpliedByRelConstraint(rel, mapped) &&
+			!(is_default && is_known_to_lack_rows_of(lfirst_oid(lc), new_sibling)) &&
 			find_violated_constraint(rel, htable_mapping_make(lfirst_oid(lc)), list_make1(constraint)) != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_CHECK_VIOLATION),
@@ -232,7 +247,7 @@ check_bound_survives_restore(Oid relid)
 						get_rel_name(relid)),
 				 errdetail("The bound depends on %s, which the restore has changed. Queries miss such rows.",
 						   by_oid ? "OIDs" : "the encoding or collation"),
-				 errhint("Detach the partition and attach it again, which verifies its rows.")));
+				 errhint("Search it for rows that violate the condition of pg_get_partition_constraintdef().")));
 	else if (by_oid)
 		ereport(htable_table_was_moved_to_hbase(relid) ? ERROR : WARNING,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -256,23 +271,10 @@ htable_migrate_verify_partition(Oid parent, Oid attached)
 	if (tables != NIL)
 	{
 		rel = table_open(attached, NoLock);
-		verify_rows_in_partition_bound(tables, RelationGetPartitionQual(rel), rel, false);
+		verify_rows_in_partition_bound(tables, RelationGetPartitionQual(rel), rel, InvalidOid);
 		table_close(rel, NoLock);
 	}
 	htable_migrate_verify_default_partition(parent, attached);
-}
-
-/* Shows by a query, which can use key ranges, that no row of a foreign table belongs to another partition. */
-static bool
-is_known_to_lack_rows_of(Oid relid, Oid partition)
-{
-	const List *query = htable_query(relid, psprintf("SELECT format('SELECT 1 FROM ONLY %%s WHERE %%s LIMIT 1', "
-													 "$1::regclass, pg_get_partition_constraintdef(%u)) FROM pg_class "
-													 "WHERE oid = $1 AND pg_get_userbyid(relowner) = current_user "
-													 "AND has_schema_privilege(relnamespace, 'USAGE')", partition));
-
-	return query != NIL && htable_table_options(relid)->full_scan == HTABLE_FULL_SCAN_ALLOW &&
-		htable_query(relid, linitial(query)) == NIL;
 }
 
 void
@@ -286,10 +288,8 @@ htable_migrate_verify_default_partition(Oid parent, Oid added)
 		(tables = htable_hbase_tables_among_inheritors(default_partition)) == NIL)
 		return;
 	htable_check_partition_of_added_parent(parent, added);
-	if (list_length(tables) == 1 && is_known_to_lack_rows_of(linitial_oid(tables), added))
-		return;
 	rel = table_open(parent, NoLock);
 	verify_rows_in_partition_bound(tables,
-			get_proposed_default_constraint(get_qual_from_partbound(rel, partition_bound_of(added))), rel, true);
+			get_proposed_default_constraint(get_qual_from_partbound(rel, partition_bound_of(added))), rel, added);
 	table_close(rel, NoLock);
 }

@@ -6,6 +6,7 @@
  * partitions still get it, and pg_dump restores it.
  */
 #include "migrate.h"
+#include "fdw/index/maintain.h"
 
 #include "access/table.h"
 #include "access/xact.h"
@@ -17,8 +18,6 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
-
-#include "fdw/index/maintain.h"
 
 /* index_set_state_flags would also end the index's role as the replica identity. */
 void
@@ -62,6 +61,59 @@ htable_validate_partitioned_indexes(void)
 		if (htable_holds_lock(IndexGetRelation(lfirst_oid(lc), true), ShareUpdateExclusiveLock))
 			validate_if_complete(lfirst_oid(lc));
 	}
+}
+
+const char *
+htable_copy_of_unique_index(Oid partition, Oid index)
+{
+	List	   *columns = htable_query(index, "SELECT attname FROM pg_index, unnest(indkey) WITH ORDINALITY k (a, n), "
+									   "pg_attribute WHERE indexrelid = $1 AND indisunique AND n <= indnkeyatts "
+									   "AND (attrelid, attnum) = (indrelid, a) ORDER BY n");
+	ListCell   *lc;
+
+	foreach(lc, OidIsValid(htable_added_parent(partition)) ? NIL : htable_load_index_definitions(partition))
+	{
+		const HtableIndexDefinition *copy = lfirst(lc);
+		bool		is_same = copy->is_unique && list_length(copy->columns) == list_length(columns);
+
+		for (int i = 0; is_same && i < list_length(columns); i++)
+			is_same = strcmp(list_nth(columns, i), list_nth(copy->columns, i)) == 0;
+		if (is_same)
+			return copy->name;
+	}
+	return NULL;
+}
+
+void
+htable_refuse_drop_of_index_copy(Oid relid, const HtableIndexDefinition *index)
+{
+	ListCell   *lc;
+
+	foreach(lc, !index->is_unique ? NIL :
+			htable_query_oids(relid, "SELECT indexrelid FROM pg_partition_ancestors($1) "
+							  "JOIN pg_index ON indrelid = relid"))
+	{
+		const char *name = htable_copy_of_unique_index(relid, lfirst_oid(lc));
+
+		if (name != NULL && strcmp(name, index->name) == 0)
+			ereport(ERROR,
+					(errcode(index->is_constraint ? ERRCODE_INVALID_TABLE_DEFINITION :
+							 ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+					 errmsg("cannot drop index %s because index %s requires it", name, get_rel_name(lfirst_oid(lc))),
+					 errhint("You can drop that index or its constraint instead.")));
+	}
+}
+
+void
+htable_after_foreign_detach(Oid parent)
+{
+	htable_validate_partitioned_indexes();
+	if (!InSecurityRestrictedOperation() &&
+		htable_query(parent, "SELECT 1 FROM pg_index WHERE indrelid = $1 AND indisunique") != NIL)
+		ereport(WARNING,
+				(errmsg("a foreign table cannot be attached again while table \"%s\" has a unique index",
+						get_rel_name(parent)),
+				 errhint("To attach it, first call htable_move_back() for it.")));
 }
 
 void

@@ -3,7 +3,9 @@
  *		Notices and warnings after a successful move, about behavior that differs from the local table's.
  */
 #include "table_move.h"
+#include "fdw/plan/plan.h"
 
+#include "catalog/partition.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
@@ -61,10 +63,11 @@ report_upserts_through_parent(const HtableTableMove *move)
 											  "JOIN pg_index ON indrelid = inhparent "
 											  "WHERE inhrelid = $1 AND indisunique");
 
-	if (list_length(parents) > 1)
+	if (list_length(parents) > 1 ||
+		(parents != NIL && htable_describe_unique_row_key(get_partition_parent(move->relid, true), true) == NULL))
 		ereport(WARNING,
 				(errmsg("ON CONFLICT can no longer name a constraint of table %s", (char *) linitial(parents)),
-				 errdetail("With a foreign partition, that is possible only for a table's sole unique index."),
+				 errdetail("With a foreign partition, no local partition may have a second unique index."),
 				 errhint("Use ON CONFLICT DO NOTHING, or insert into the partition itself.")));
 	else if (parents != NIL)
 		ereport(NOTICE,

@@ -73,13 +73,15 @@ sub greeting_of
 	my $listener = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 5, Timeout => 60) or die "listen: $!\n";
 	my $bytes = '';
 	$db->do("CREATE SERVER fake FOREIGN DATA WRAPPER htable_fdw OPTIONS (bootstrap '127.0.0.1:" . $listener->sockport
-		. "'); CREATE USER MAPPING FOR PUBLIC SERVER fake OPTIONS (user '$user'); SELECT htable_list_tables('fake')",
+		. "', operation_timeout '3s');"
+		. " CREATE USER MAPPING FOR PUBLIC SERVER fake OPTIONS (user '$user'); SELECT htable_list_tables('fake')",
 		{ pg_async => PG_ASYNC });
 	while ($bytes !~ /Service/ and my $peer = $listener->accept)
 	{
 		1 while $bytes !~ /Service/ && sysread $peer, $bytes, 4096, length $bytes;
 	}
-	$db->pg_cancel;
+	$listener->close;
+	note $db->errstr unless eval { $db->pg_result };
 	return $bytes;
 }
 like(greeting_of("ren$acute"), qr/ren\xC3\xA9/, "the user's name is sent in UTF-8");

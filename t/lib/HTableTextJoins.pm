@@ -57,6 +57,7 @@ sub random_text_join
 	my ($f, $l) = (pick(qw(sale sale parent shown)), pick('plain', sort keys %LOCAL));
 	my (undef, undef, @suffixes) = @{ $LOCAL{$l} };
 	my $key = 'f.k' . (pick(@suffixes) // '');
+	my $collate = $key =~ /( COLLATE \S+)$/ ? $1 : '';
 	my $start = pick(qw(a B b Z)) . (100 + int rand 50);
 	my $few = pick("f.k = '${start}3'", "f.k LIKE '$start%'", "f.k IN ('${start}1', '_c1007', 'B1200', 'a1200')",
 		"f.k BETWEEN '${start}2' AND '${start}8'", 'f.n % 500 = 1');
@@ -71,7 +72,7 @@ sub random_text_join
 		"SELECT f.n FROM $f f " . pick('', 'LEFT') . " JOIN $l l ON $on ORDER BY f.k $order LIMIT 10",
 		"SELECT f.n, (SELECT sum(l.n) FROM $l l WHERE $on) FROM $f f WHERE $few",
 		"SELECT f.n FROM $f f WHERE $few AND " . pick('', 'NOT') . " EXISTS (SELECT FROM $l l WHERE $on)",
-		"SELECT l.n FROM $l l WHERE $filter AND l.k IN (SELECT $key FROM $f f WHERE $few)",
+		"SELECT l.n FROM $l l WHERE $filter AND l.k$collate IN (SELECT $key FROM $f f WHERE $few)",
 		qq{SELECT l.k FROM $l l WHERE l.k::text = ANY (ARRAY(SELECT k FROM $f f WHERE $few) COLLATE "C")}
 			. qq{ ORDER BY l.k::text COLLATE "C" $order LIMIT 2},
 		"SELECT f.n, l.n FROM $f f JOIN $l l ON $on OR l.k = 'b1001' WHERE $few",

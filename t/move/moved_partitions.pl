@@ -125,6 +125,18 @@ is(rolled_back("$_; $invalid"), 0, "the key is valid after $_")
 is(rolled_back("CREATE UNIQUE INDEX ON m@{[ $last - 1 ]} (n);" . sprintf $upsert, $last), 'SQLSTATE 42P10',
 	'another unique index does not become an arbiter');
 
+# ---- other unique constraints, and DETACH ----
+
+$db->do('CREATE TABLE token (month int, id int, n int, PRIMARY KEY (month, id), CONSTRAINT once UNIQUE (month, n))'
+	. ' PARTITION BY LIST (month); CREATE TABLE t1 PARTITION OF token FOR VALUES IN (1);' . move_statement('t1'));
+my $twice = 'INSERT INTO token VALUES (1, 1, 7), (1, 2, 7); SELECT count(*) FROM token';
+is(rolled_back($twice), 'SQLSTATE 23505', "a parent's unique constraint holds in HBase");
+is(state_of($db, 'ALTER TABLE t1 DROP CONSTRAINT t1_month_n_key'), '42P16', '... cannot be dropped there');
+is(rolled_back("ALTER TABLE token DROP CONSTRAINT once; $twice"), 2, "... and ends with the parent's");
+like(HTableTest::messages_of($db, 'ALTER TABLE token DETACH PARTITION t1'), qr/cannot be attached/, 'DETACH warns');
+$db->do('ALTER TABLE t1 DROP CONSTRAINT t1_month_n_key');
+is(state_of($db, 'ALTER TABLE IF EXISTS gone DETACH PARTITION t0'), '', '... and skips a missing table');
+
 # ---- local statements without HBase ----
 
 my $months = how_many('HTABLE_TEST_PARTITIONS', 2, 100);
@@ -153,5 +165,5 @@ for my $sql (@local)
 }
 $db->do('DROP INDEX m1_n_idx');
 $db->do(q{ALTER SERVER hbase OPTIONS (SET quorum '127.0.0.1:1', operation_timeout '1s')});
-is(join('', map { state_of($db, $_) } @local), '', 'they work while HBase cannot be reached');
+is(join("\n", grep { state_of($db, $_) } @local), '', 'they work while HBase cannot be reached');
 done_testing();

@@ -21,7 +21,7 @@ my $refused = qr/^53200 .*Enlarge \/dev\/shm/s;
 sub restart_with_limit
 {
 	my ($bytes) = @_;
-	$pg->run('SELECT pg_switch_wal()');
+	$pg->run('SELECT pg_switch_wal()') if $bytes ne 'unlimited';
 	$pg->stop;
 	return $pg->shell("prlimit --fsize=$bytes pg_ctl -l limited.log -w start") || die $pg->printed;
 }
