@@ -128,6 +128,8 @@ release_at_transaction_end(bool committed)
 	htable_indexes_at_xact_end(committed);
 	htable_journal_at_xact_end(committed);
 	htable_local_changes_reset();
+	htable_forget_key_events(InvalidSubTransactionId);
+	htable_forget_key_commands(InvalidSubTransactionId);
 	htable_session_at_end();
 	htable_move_at_transaction_end(committed);
 	htable_commit_resume_interrupts(committed);
@@ -185,9 +187,13 @@ on_transaction(XactEvent event, void *arg)
 	switch (event)
 	{
 		case XACT_EVENT_PRE_COMMIT:
+			htable_key_commands_before_commit();
+			htable_keys_before_commit();
 			before_commit();
 			break;
 		case XACT_EVENT_PRE_PREPARE:
+			htable_key_commands_before_commit();
+			htable_keys_before_commit();
 			before_prepare();
 			break;
 		case XACT_EVENT_COMMIT:
@@ -227,6 +233,8 @@ on_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId pare
 			break;
 		case SUBXACT_EVENT_ABORT_SUB:
 			htable_move_at_subabort(id);
+			htable_forget_key_events(id);
+			htable_forget_key_commands(id);
 			htable_rowlock_release_from(level);
 			htable_loads_at_subend(level, false);
 			htable_pending_at_subabort(level, id);

@@ -27,3 +27,48 @@ CREATE EVENT TRIGGER htable_check_partitions ON ddl_command_end
 ALTER EVENT TRIGGER htable_check_partitions ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_check_partitions IS
   'new partitions and publications are checked against the foreign partitions of htable_fdw';
+
+--
+-- Foreign keys
+--
+
+CREATE FUNCTION htable_check_foreign_key()
+RETURNS trigger
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON FUNCTION htable_check_foreign_key() IS 'enforces a foreign key; called by its triggers';
+
+CREATE FUNCTION htable_defined_foreign_keys(
+  OUT referring_table regclass, OUT key_name text, OUT referenced_table regclass, OUT is_valid boolean,
+  OUT definition text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 20;
+COMMENT ON FUNCTION htable_defined_foreign_keys() IS 'lists the foreign keys; called by the view htable_foreign_keys';
+
+CREATE VIEW htable_foreign_keys AS SELECT * FROM htable_defined_foreign_keys();
+GRANT SELECT ON htable_foreign_keys TO PUBLIC;
+COMMENT ON VIEW htable_foreign_keys IS 'the foreign keys from and to tables in HBase';
+
+CREATE EVENT TRIGGER htable_accept_references ON ddl_command_start
+  WHEN TAG IN ('CREATE TABLE', 'CREATE FOREIGN TABLE', 'DROP INDEX')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_accept_references ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_accept_references IS 'exclusive foreign tables of htable_fdw accept foreign keys';
+
+CREATE EVENT TRIGGER htable_check_key_triggers ON ddl_command_end
+  WHEN TAG IN ('CREATE TRIGGER', 'ALTER TRIGGER')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_check_key_triggers ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_check_key_triggers IS 'only the owner of both tables may restore a foreign key';
+
+-- Whoever has disabled the event triggers keeps it so, except for the one that checks privileges.
+DO $update$
+BEGIN
+  IF EXISTS (SELECT FROM pg_catalog.pg_event_trigger
+             WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D') THEN
+    ALTER EVENT TRIGGER htable_check_partitions DISABLE;
+    ALTER EVENT TRIGGER htable_accept_references DISABLE;
+  END IF;
+END
+$update$;

@@ -149,7 +149,7 @@ refuse_with_index(FunctionCallInfo fcinfo, const char *obstacle)
 	htable_session_release_owned(connection);
 }
 
-/* Refuses to remove cells of a family that a foreign table with own indexes shows. */
+/* Refuses to remove cells of a family that a foreign table with own indexes or foreign keys shows. */
 static void
 refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
 {
@@ -157,6 +157,7 @@ refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	Oid			relid;
 
+	htable_keys_before_removal(connection, table_name, &family);
 	relid = htable_table_with_other_index(connection, table_name, InvalidOid);
 	htable_refuse_if_indexes_in_doubt(htable_session_server(connection), table_name);
 	htable_session_release_owned(connection);
@@ -165,6 +166,15 @@ refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
 	relation_close(htable_open_relation(relid), NoLock);
 	if (htable_mapping_reads_family(htable_mapping_make(relid), family))
 		htable_refuse_bypass_of_indexes(relid, "Rows would lose cells without getting new entries.", "Drop the indexes first.");
+}
+
+static void
+warn_of_foreign_keys(FunctionCallInfo fcinfo)
+{
+	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+	htable_keys_before_drop(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))));
+	htable_session_release_owned(connection);
 }
 
 /* ---- namespaces ---- */
@@ -378,6 +388,7 @@ htable_drop_table(PG_FUNCTION_ARGS)
 	htable_ddl_check_writable("htable_drop_table()");
 	refuse_while_waiting(fcinfo, "drop", true);
 	refuse_with_index(fcinfo, "It would keep the rows of the dropped table.");
+	warn_of_foreign_keys(fcinfo);
 	change(fcinfo, &table_deletion, &disable);
 	PG_RETURN_VOID();
 }

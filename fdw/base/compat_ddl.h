@@ -150,4 +150,17 @@ compat_lock_is_held(const LOCKTAG *tag, LOCKMODE mode)
 #define compat_constraint_has_period(constraint) false
 #endif
 
+/* PostgreSQL 18 added PERIOD and NOT ENFORCED to foreign keys, and gave RESTRICT its own SQLSTATE. */
+#define COMPAT_RESTRICT_HAS_OWN_ERROR	(PG_VERSION_NUM >= 180000)
+#if PG_VERSION_NUM >= 180000
+#define CompatAlteredConstraint ATAlterConstraint
+#define compat_alters_only_deferrability(altered) \
+	((altered)->alterDeferrability && !(altered)->alterEnforceability && !(altered)->alterInheritability)
+#define compat_is_plain_foreign_key(key) ((key)->is_enforced && !(key)->fk_with_period && !(key)->pk_with_period)
+#else
+#define CompatAlteredConstraint Constraint
+#define compat_alters_only_deferrability(altered) true
+#define compat_is_plain_foreign_key(key) true
+#endif
+
 #endif							/* HTABLE_COMPAT_DDL_H */

@@ -40,6 +40,7 @@ bool		htable_enable_exclusive = true;
 bool		htable_enable_joint_writes = true;
 bool		htable_enable_lookup_join = true;
 bool		htable_enable_local_index = true;
+bool		htable_enable_key_batches = true;
 bool		htable_enable_aggregate = true;
 bool		htable_enable_keep_rows = true;
 bool		htable_enable_shared_cache = true;
@@ -190,6 +191,9 @@ htable_settings_init(void)
 	define_enable_guc("htable_fdw.enable_local_index",
 					  "Lets a join with a foreign table use a local index that has another collation.",
 					  &htable_enable_local_index);
+	define_enable_guc("htable_fdw.enable_key_batches",
+					  "Runs the checks and actions of a foreign key for many rows at once.",
+					  &htable_enable_key_batches);
 	define_enable_guc("htable_fdw.enable_aggregate",
 					  "Pushes aggregates down where HBase's coprocessor endpoint for them is loaded.",
 					  &htable_enable_aggregate);

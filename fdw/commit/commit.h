@@ -143,6 +143,9 @@ extern void htable_record_non_hbase_writes(const EState *estate);
 
 /* May the committing transaction have changed more than HBase's tables and sequences? */
 extern bool htable_xact_changed_local_tables(void);
+
+/* Makes that true, so that even a single row of an exclusive table is written only after the commit record. */
+extern void htable_commit_as_with_local_changes(void);
 extern void htable_local_changes_reset(void);
 
 /* ---- write_probe.c ---- */

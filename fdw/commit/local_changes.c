@@ -117,6 +117,12 @@ htable_xact_changed_local_tables(void)
 }
 
 void
+htable_commit_as_with_local_changes(void)
+{
+	local.wrote_other_table = true;
+}
+
+void
 htable_local_changes_reset(void)
 {
 	local.wrote_other_table = false;

@@ -171,6 +171,38 @@ extern void htable_exclude_other_writers(Oid relid, const char *table_name, bool
 /* Raises 0A000 if the foreign table is writable, and another one with the same address indexes its HBase table. */
 extern void htable_refuse_second_writer(Oid relid, const char *table_name);
 
+/* ---- key_guards.c ---- */
+
+/* The names of a foreign key's triggers begin with its ID, and that with this prefix (references/key_triggers.c). */
+#define HTABLE_KEY_TRIGGER_PREFIX	"RI_htable_"
+#define HTABLE_KEY_ID_LENGTH		34
+
+/* A row of pg_trigger. */
+typedef struct HtableStoredTrigger
+{
+	Oid			oid;
+	Oid			relid;
+	Oid			function;
+	char	   *name;
+	const char *suffix;			/* The part of the name after the ID. */
+	bool		is_clone;		/* The table's parent has given it the trigger. */
+	List	   *arguments;
+	char	   *condition;		/* The tree of WHEN as a string, or NULL. */
+} HtableStoredTrigger;
+
+extern bool htable_is_key_trigger(const char *name);
+
+/* Returns the HtableStoredTriggers of a table, or with InvalidOid of all tables, whose names have this prefix. */
+extern List *htable_stored_key_triggers(Oid relid, const char *prefix);
+
+/* Raise 0A000 if foreign keys would not hold for a statement's writes, or after the removal of all rows or a family. */
+extern void htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name,
+									 HtableWriteMode mode);
+extern void htable_keys_before_removal(HtableConnection *connection, const char *table_name, const rc_bytes *family);
+
+/* Warns if foreign keys refer to an HBase table that is about to be dropped. */
+extern void htable_keys_before_drop(HtableConnection *connection, const char *table_name);
+
 /* ---- index_statement.c ---- */
 
 /* Returns why cells of the table may expire, or NULL.  `families` may be NULL. */

@@ -67,6 +67,7 @@ statement_has_htable(const PlannerInfo *root)
 	static bool found;
 	ListCell   *lc;
 
+	Assert(root != NULL);
 	if (root == examined_root)
 		return found;
 	examined_root = NULL;

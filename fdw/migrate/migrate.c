@@ -21,8 +21,6 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-PG_FUNCTION_INFO_V1(htable_keep_cells);
-
 /* ---- tables ---- */
 
 /* Runs a query on the catalog or on a function for event triggers; the rows are in SPI_tuptable. */
@@ -615,29 +613,23 @@ event_may_affect_tables(const EventTriggerData *event, bool is_drop)
 	return false;
 }
 
-/* The function of all event triggers but htable_check_index_command. */
-Datum
-htable_keep_cells(PG_FUNCTION_ARGS)
+void
+htable_migrate_on_ddl_event(const EventTriggerData *event)
 {
-	const EventTriggerData *event = (const EventTriggerData *) fcinfo->context;
 	bool		is_drop;
 	CommandId	start;
 
-	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
-		ereport(ERROR,
-				(errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
-				 errmsg("%s can only be called by an event trigger", "htable_keep_cells()")));
 	if (strcmp(event->event, "ddl_command_start") == 0)
 	{
 		if (IsA(event->parsetree, AlterTableStmt))
 			htable_migrate_remove_using_clauses((AlterTableStmt *) event->parsetree);
-		PG_RETURN_NULL();
+		return;
 	}
 	is_drop = strcmp(event->event, "sql_drop") == 0;
 	if (!IsBinaryUpgrade && !htable_dump_is_being_restored())
 		check_partitioned_tables(event->parsetree, is_drop);
 	if (!event_may_affect_tables(event, is_drop) || !ActiveSnapshotSet())
-		PG_RETURN_NULL();
+		return;
 
 	/* The active snapshot is still the one with which the statement began. */
 	start = GetActiveSnapshot()->curcid;
@@ -653,5 +645,4 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 	else
 		check_columns_after_type_change(event->parsetree, start);
 	SPI_finish();
-	PG_RETURN_NULL();
 }

@@ -248,6 +248,11 @@ extern void htable_migrate_verify_partition(Oid parent, Oid attached);
 /* Verifies only the default partition, after another one has been created or attached. */
 extern void htable_migrate_verify_default_partition(Oid parent, Oid added);
 
+/* ---- migrate.c ---- */
+
+struct EventTriggerData;
+extern void htable_migrate_on_ddl_event(const struct EventTriggerData *event);
+
 /* ---- migrate_partitions.c ---- */
 
 extern void htable_set_partitioned_index_valid(Oid index, bool is_valid);

@@ -165,6 +165,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 
 	htable_move_back_find_obstacles(move);
 	htable_move_raise_if_obstacles(move, psprintf("cannot move table \"%s\" back from HBase", move->relname));
+	htable_move_lift_foreign_keys(move, false);
 	/* COMMIT would have to write pending changes through a foreign table that no longer exists. */
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "move back");
 	keep_hbase_table_until_durable(mapping);
@@ -198,6 +199,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 		add_row_key_constraint(move, mapping, key);
 	htable_move_restore_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
+	htable_move_restore_foreign_keys(move, move->relid);
 	if (OidIsValid(parent))
 		ereport(NOTICE,
 				(errmsg("table \"%s\" is still a partition of \"%s\"", move->relname, get_rel_name(parent)),

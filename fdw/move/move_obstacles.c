@@ -73,11 +73,6 @@ static const char *const common_obstacle_queries[] = {
  * statement that removes it; either may be NULL.
  */
 static const char *const local_obstacle_queries[] = {
-	"WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid) "
-	"UNION SELECT conparentid FROM keys JOIN pg_constraint USING (oid)) "
-	"SELECT NULL, format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM keys "
-	"JOIN pg_constraint USING (oid) WHERE conparentid = 0",
-
 	"SELECT 'It is unlogged.', " SQL_ALTER_TABLE "' SET LOGGED' FROM pg_class WHERE oid = $1 AND relpersistence = 'u'",
 
 	"SELECT format('It is a table of type %s.', reloftype::regtype), " SQL_ALTER_TABLE
@@ -98,9 +93,6 @@ static const char *const local_obstacle_queries[] = {
 	"SELECT format('Column %I has a compression method.', attname), " SQL_ALTER_TABLE
 	"format(' ALTER %I SET COMPRESSION default', attname) "
 	"FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attcompression <> ''",
-
-	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, "
-	"confrelid::regclass), NULL FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid)",
 
 	"SELECT format('It has the constraint trigger %I.', tgname), " SQL_DROP_TRIGGER
 	" FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",

@@ -440,6 +440,7 @@ htable_move(PG_FUNCTION_ARGS)
 	check_server_usage_privilege(move, server_name);
 	htable_migrate_lock_type(get_rel_type_id(move->relid));
 	choose_row_key_columns(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
+	htable_move_lift_foreign_keys(move, true);
 	htable_move_find_obstacles(move);
 	set_foreign_column_options(move, &trial);
 	htable_move_raise_if_obstacles(move, psprintf("cannot move table \"%s\" to HBase", move->relname));
@@ -447,6 +448,7 @@ htable_move(PG_FUNCTION_ARGS)
 	connection = htable_ddl_acquire(server_name);
 	move_table_to_hbase(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	htable_session_release_owned(connection);
+	htable_move_restore_foreign_keys(move, move->relid);
 	htable_move_report_behavior_changes(move);
 	htable_move_end_call(move);
 	PG_RETURN_VOID();

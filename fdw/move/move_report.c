@@ -86,7 +86,7 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".",
 					   htable_host_text(mapping->table_name)),
 			 errhint("Back up the rows with htable_snapshot().")));
-	if (htable_migrate_notices_enabled() && move->indexes == NIL)
+	if (htable_migrate_notices_enabled() && !mapping->options->exclusive)
 		ereport(NOTICE,
 				(errmsg("the option \"exclusive\" would give table \"%s\" atomic and faster COMMITs, and allow "
 						"indexes", move->relname),
@@ -97,5 +97,6 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 	foreach(lc, htable_move_stored_columns(move->relid))
 		htable_warn_of_object_references(move->relid, lfirst_int(lc));
 	report_upserts_through_parent(move);
+	htable_move_report_foreign_keys(move, mapping);
 	warn_of_missing_user_mappings(move, GetForeignServer(mapping->serverid));
 }

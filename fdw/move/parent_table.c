@@ -78,6 +78,7 @@ htable_add_parent(PG_FUNCTION_ARGS)
 		move->obstacles = list_make1(pstrdup(obstacle));
 	htable_parent_find_obstacles(move, extension_schema(fcinfo));
 	htable_move_raise_if_obstacles(move, psprintf("cannot add a parent to foreign table \"%s\"", move->relname));
+	htable_move_lift_foreign_keys(move, false);
 	schema = get_rel_namespace(move->relid);
 	for (int i = 0; i < mapping->nkeys; i++)
 		key = lappend_int(key, mapping->keys[i].column->attnum);
@@ -92,6 +93,7 @@ htable_add_parent(PG_FUNCTION_ARGS)
 	htable_migrate_set_option(move->relid, 0, "added_parent", has_table_name ? "true" : "table_name");
 	if (htable_move_run_sql(move, "SELECT 1 FROM pg_trigger WHERE tgrelid = $1") != NIL)
 		ereport(NOTICE, (errmsg("row triggers now get the name \"%s\" in TG_TABLE_NAME", get_rel_name(move->relid))));
+	htable_move_restore_foreign_keys(move, htable_added_parent(move->relid));
 	htable_warn_of_published_partitions(psprintf("ftrelid = %u", move->relid));
 	/* Joins and GROUP BY are planned with the parent's own statistics. */
 	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0") != NIL)
@@ -114,6 +116,7 @@ htable_remove_parent(PG_FUNCTION_ARGS)
 				 errmsg("\"%s\" is not a partitioned table that has only a default partition", move->relname)));
 	htable_parent_find_obstacles(move, extension_schema(fcinfo));
 	htable_move_raise_if_obstacles(move, psprintf("cannot remove parent \"%s\"", move->relname));
+	htable_move_lift_foreign_keys(move, false);
 	hand_over_name(move, extension_schema(fcinfo), psprintf("htable_%u", move->relid), NIL, "");
 	if (htable_is_hbase_foreign_table(partition) && (added = htable_table_options(partition)->added_parent) != NULL)
 	{
@@ -123,6 +126,7 @@ htable_remove_parent(PG_FUNCTION_ARGS)
 			htable_migrate_set_option(partition, 0, "table_name", NULL);
 		htable_migrate_set_option(partition, 0, "added_parent", NULL);
 	}
+	htable_move_restore_foreign_keys(move, partition);
 	htable_move_end_call(move);
 	PG_RETURN_VOID();
 }

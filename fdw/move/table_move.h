@@ -15,7 +15,7 @@
 #ifndef HTABLE_TABLE_MOVE_H
 #define HTABLE_TABLE_MOVE_H
 
-#include "fdw/index_ddl/index_ddl.h"
+#include "fdw/references/references.h"
 
 #include "executor/spi.h"
 
@@ -34,6 +34,7 @@ typedef struct HtableTableMove
 	/* SQL statements that would make the table movable, as String nodes in the order of execution. */
 	List	   *remedies;
 	List	   *indexes;		/* The HtableIndexDefinitions of the indexes that the table keeps. */
+	List	   *foreign_keys;	/* The HtableForeignKeys that have been dropped for the duration of the call. */
 	bool		has_added_parent;	/* htable_move_back: the table is the partition of htable_add_parent. */
 
 	/* Only htable_move uses the following fields. */
@@ -48,6 +49,15 @@ typedef struct HtableTableMove
 	"AND indnatts = indnkeyatts AND indpred IS NULL AND NOT EXISTS (" \
 	"  SELECT FROM unnest(indkey, indclass, indcollation) AS k (num, class, coll) JOIN pg_opclass o ON o.oid = class " \
 	"  JOIN pg_attribute ON attrelid = $1 AND attnum = num WHERE NOT opcdefault OR coll <> attcollation) "
+
+/* ---- move_foreign_keys.c ---- */
+
+/* Drops the keys from and to the table.  On the way to HBase, those that cannot be kept become obstacles. */
+extern void htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase);
+
+/* Adds them again, with `successor` in the table's place.  Between ordinary tables they become constraints. */
+extern void htable_move_restore_foreign_keys(const HtableTableMove *move, Oid successor);
+extern void htable_move_report_foreign_keys(const HtableTableMove *move, const HtableMapping *table);
 
 /* ---- move_call.c: code shared by htable_move and htable_move_back ---- */
 

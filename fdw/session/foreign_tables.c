@@ -107,6 +107,7 @@ static struct
 {
 	MemoryContext context;
 	List	   *tables;
+	List	   *exclusive;
 	List	   *before_transaction; /* The tables without the transaction's own changes, if it has any. */
 	bool		has_both_lists; /* `before_transaction` has been read, or need not be. */
 	uint64		invalidations;
@@ -119,7 +120,7 @@ invalidate_indexed_tables(Datum arg, int cacheid, uint32 hashvalue)
 	indexed.invalidations++;
 }
 
-/* With a NULL snapshot, the catalog's current rows are read. */
+/* With a NULL snapshot, the catalog's current rows are read, and `exclusive` is listed, too. */
 static List *
 list_indexed_tables(Snapshot snapshot)
 {
@@ -133,15 +134,22 @@ list_indexed_tables(Snapshot snapshot)
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		const char *definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
 													HTABLE_INDEX_DEFINITIONS);
-		MemoryContext caller = MemoryContextSwitchTo(indexed.context);
+		bool		is_exclusive = snapshot == NULL &&
+			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
+		HtableIndexedTable *table;
+		MemoryContext caller;
 
+		if (definitions == NULL && !is_exclusive)
+			continue;
+		caller = MemoryContextSwitchTo(indexed.context);
+		table = palloc_object(HtableIndexedTable);
+		*table = (HtableIndexedTable) {
+			form->ftrelid, form->ftserver, named_hbase_table(tuple), definitions != NULL ? pstrdup(definitions) : NULL
+		};
 		if (definitions != NULL)
-		{
-			tables = lappend(tables, palloc_object(HtableIndexedTable));
-			*(HtableIndexedTable *) llast(tables) = (HtableIndexedTable) {
-				form->ftrelid, form->ftserver, named_hbase_table(tuple), pstrdup(definitions)
-			};
-		}
+			tables = lappend(tables, table);
+		if (is_exclusive)
+			indexed.exclusive = lappend(indexed.exclusive, table);
 		MemoryContextSwitchTo(caller);
 	}
 	systable_endscan(scan);
@@ -162,12 +170,20 @@ htable_indexed_tables(void)
 		CacheRegisterSyscacheCallback(FOREIGNTABLEREL, invalidate_indexed_tables, (Datum) 0);
 	}
 	MemoryContextReset(indexed.context);
+	indexed.exclusive = NIL;
 	indexed.tables = list_indexed_tables(NULL);
 	indexed.before_transaction = NIL;
 	/* A transaction without an ID has dropped nothing, and its first DROP invalidates both lists. */
 	indexed.has_both_lists = !TransactionIdIsValid(GetTopTransactionIdIfAny());
 	indexed.listed_at = before;
 	return indexed.tables;
+}
+
+const List *
+htable_exclusive_tables(void)
+{
+	(void) htable_indexed_tables();
+	return indexed.exclusive;
 }
 
 /* Reads the catalog as the transaction found it, since a hook would miss a DROP that precedes the library's loading. */

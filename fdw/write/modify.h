@@ -392,6 +392,10 @@ extern void htableExecForeignTruncate(List *rels, DropBehavior behavior, bool re
 /* Prepares an INSERT or COPY.  For COPY, `state` has no plan. */
 extern void htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *returning);
 extern void htable_insert_end(HtableModify *modify);
+
+/* Lets the checks of foreign keys see the rows that running INSERTs have collected. */
+extern void htable_send_buffered_inserts(void);
+
 extern TupleTableSlot *htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo,
 											   TupleTableSlot *slot, TupleTableSlot *plan_slot);
 extern TupleTableSlot **htableExecForeignBatchInsert(EState *estate, ResultRelInfo *relinfo,

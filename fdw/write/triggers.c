@@ -53,7 +53,7 @@ may_have_triggers(Oid relid)
 
 /*
  * Does the relation have a trigger for these events?  Ignores BEFORE STATEMENT triggers and foreign key checks of new
- * rows, which are harmless.
+ * rows, which are harmless or call htable_send_buffered_inserts.
  */
 static bool
 has_trigger_for_events(Oid relid, int events)
@@ -69,7 +69,8 @@ has_trigger_for_events(Oid relid, int events)
 
 		found = (trigger->tgtype & events) != 0 &&
 			(TRIGGER_FOR_ROW(trigger->tgtype) || !TRIGGER_FOR_BEFORE(trigger->tgtype)) &&
-			RI_FKey_trigger_type(trigger->tgfoid) != RI_TRIGGER_FK;
+			RI_FKey_trigger_type(trigger->tgfoid) != RI_TRIGGER_FK &&
+			!(events == TRIGGER_TYPE_INSERT && htable_is_key_trigger(trigger->tgname));
 	}
 	relation_close(rel, AccessShareLock);
 	return found;

@@ -80,6 +80,7 @@ htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 		htable_pending_refuse(serverid, strVal(lfirst(lc)), "truncate");
 		htable_moved_back_refuse(strVal(lfirst(lc)), false, "truncate");
 		htable_index_refuse_bypass(connection, strVal(lfirst(lc)), "TRUNCATE would leave its entries.");
+		htable_keys_before_removal(connection, strVal(lfirst(lc)), NULL);
 		htable_table_lock(strVal(lfirst(lc)), false);
 	}
 	foreach(lc, names)

@@ -26,14 +26,16 @@ $db->do($_) for q{SET client_encoding = 'WIN1252'},
 for my $encoding (qw(text postgres ordered phoenix))
 {
 	my $end = $encoding eq 'text' ? q{, terminator '/'} : '';
-	$db->do("CREATE FOREIGN TABLE t (k text OPTIONS (column ':key'$end) NOT NULL, n int OPTIONS (column ':key'), v text)"
+	$db->do("CREATE FOREIGN TABLE t (k text OPTIONS (column ':key'$end) NOT NULL,"
+		. " n int OPTIONS (column ':key'), v text)"
 		. " SERVER hbase OPTIONS (table_name '$hbase', family 'cf', encoding '$encoding', key_prefix '$encoding');"
 		. ' INSERT INTO t TABLE twin; ANALYZE t');
 	my @lookups = map {"SELECT v FROM t WHERE $_"} "k = '$euro'", "k IN ('$acute', chr(129), 'p1500') AND n = 1";
 	for my $sql (@lookups, 'SELECT max(k), min(k) FROM t', 'SELECT k FROM t ORDER BY k DESC LIMIT 1',
 		'SELECT v FROM wanted JOIN t ON k = w', 'UPDATE t SET v = 0 WHERE k = chr(129) AND n = 1',
 		map {"SELECT count(*), max(v) FROM t WHERE $_"} "k > '$euro'", "(k, n) > ('$euro', 1)", "k LIKE 'p150%'",
-		"v > '$euro'", "v = '$acute'", map { ("$_ = chr(129)", "$_ <> chr(129)", "$_ NOT IN (chr(129), '$euro')") } qw(k v))
+		"v > '$euro'", "v = '$acute'",
+		map { ("$_ = chr(129)", "$_ <> chr(129)", "$_ NOT IN (chr(129), '$euro')") } qw(k v))
 	{
 		is(outcome($db, $sql), outcome($db, $sql =~ s/\bt\b/twin/r), "$encoding: " . $sql =~ tr/\x80-\xFF/?/r);
 	}
@@ -54,7 +56,8 @@ sub drop_namespace
 }
 
 drop_namespace();
-$db->do($_) for "SELECT htable_create_namespace('hbase', '$space')", 'ALTER TABLE twin ADD PRIMARY KEY (k), ADD UNIQUE (v)',
+$db->do($_) for "SELECT htable_create_namespace('hbase', '$space')",
+	'ALTER TABLE twin ADD PRIMARY KEY (k), ADD UNIQUE (v)',
 	"SELECT htable_move('twin', 'hbase', '$name')";
 is(state_of($db, "INSERT INTO twin VALUES ('x', 1, '$euro')"), '23505', 'text can be unique');
 is(outcome($db, 'SELECT count(*) FROM twin WHERE v IN (TABLE wanted)'), 2, '... and is found by its index');

@@ -207,6 +207,7 @@ subtest 'pg_upgrade' => sub {
 	is($primary->value('SELECT count(*) FROM htable_incomplete_commits'), 0, 'the journal is empty');
 	my $before = orders($primary);
 	end_mirror($primary);
+	$primary->run('CREATE TABLE remark (id bigint REFERENCES orders)');
 	$primary->stop;
 	my $other = $primary->sibling($initdb);
 	ok($other->shell(qq{pg_upgrade --no-sync -b "\$(pg_config --bindir)" -d $primary->{home}/data -D data}), 'it runs')
@@ -215,6 +216,7 @@ subtest 'pg_upgrade' => sub {
 	$primary->start;
 	is(orders($primary), $before, 'the rows are there');
 	is(inserts($primary), 'ok ok ok', 'INSERT works');
+	like($primary->refusal('INSERT INTO remark VALUES (-1)'), qr/^23503/, 'a foreign key holds');
 	rebuild($primary);
 };
 

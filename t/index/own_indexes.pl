@@ -208,11 +208,9 @@ CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
 CREATE INDEX by_mood ON p1 (m) WHERE m = 'bad'
 SQL
 $t->htool("drop\t$small");
-my $move = "SELECT htable_move('p1', 'hbase', '$small')";
-is(state_of($db, $move), '0A000', 'the unique constraints of a parent prevent a move');
-$db->do($_) for $db->pg_error_field('hint') =~ /(ALTER .*)/s, $move;
+$db->do("SELECT htable_move('p1', 'hbase', '$small')");
 is(state_of($db, q{COPY p FROM PROGRAM 'echo 1,1,a,bad; echo 2,1,a,bad' CSV}), '23505',
-	'the hint keeps them on the partition, and COPY obeys them');
+	'a partition keeps the unique constraints of its parent, and COPY obeys them');
 $db->do(q{ALTER TYPE mood RENAME VALUE 'bad' TO 'poor'});
 like(state_of($db, q{SELECT htable_move_back('p1')}) . $db->errstr, qr/^22P02.*restoring index "by_mood"/s,
 	'an outdated WHERE clause names its index');

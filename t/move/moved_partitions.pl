@@ -74,8 +74,10 @@ sub beside_upserts
 {
 	my ($code) = @_;
 	my $loop = sprintf q{DO $$ DECLARE i int := 0; BEGIN WHILE i < 25 LOOP BEGIN
-		INSERT INTO event SELECT unnest(ARRAY[%s]), 100 + i / 5, 1 ON CONFLICT (month, id) DO UPDATE SET n = event.n + 1;
-		i := i + 1; EXCEPTION WHEN serialization_failure THEN END; COMMIT; END LOOP; END $$}, join ',', sort keys %is_moved;
+		INSERT INTO event SELECT unnest(ARRAY[%s]), 100 + i / 5, 1
+		ON CONFLICT (month, id) DO UPDATE SET n = event.n + 1;
+		i := i + 1; EXCEPTION WHEN serialization_failure THEN END; COMMIT; END LOOP; END $$},
+		join ',', sort keys %is_moved;
 	$_->do($loop, { pg_async => PG_ASYNC }) for @writers;
 	$code->();
 	$_->pg_result, $twin->do($loop) for @writers;
@@ -143,8 +145,8 @@ my $months = how_many('HTABLE_TEST_PARTITIONS', 2, 100);
 $db->do('DROP TABLE event CASCADE; CREATE TABLE event (month int, id int, n int) PARTITION BY RANGE (month)');
 for my $month (1 .. $months + 1)
 {
-	$db->do("CREATE TABLE m$month PARTITION OF event (PRIMARY KEY (month, id)) FOR VALUES FROM ($month) TO ($month + 1);"
-		. " INSERT INTO event VALUES ($month, 1, 1)");
+	$db->do("CREATE TABLE m$month PARTITION OF event (PRIMARY KEY (month, id))"
+		. " FOR VALUES FROM ($month) TO ($month + 1); INSERT INTO event VALUES ($month, 1, 1)");
 	$db->do('CREATE INDEX ON m1 (n)') if $month == 1;
 	$db->do(move_statement("m$month")) if $month <= $months;
 }

@@ -48,7 +48,8 @@ $db->do('ALTER TABLE event DROP CONSTRAINT event_token_key');
 is(state_of($db, sprintf $_, 1000), '23514', '... or hides a row') for @additions;
 like(messages_of($db, 'SET htable_fdw.examined_rows_limit = 100;' . sprintf $additions[0], 1001),
 	qr/\A(?!.*ERROR).*no longer reach/s, 'another one says what changes, and reads only its range');
-is(outcome($db, 'INSERT INTO event VALUES (1000), (1001), (1001) ON CONFLICT (id) DO NOTHING'), 1, '... and has the key');
+is(outcome($db, 'INSERT INTO event VALUES (1000), (1001), (1001) ON CONFLICT (id) DO NOTHING'), 1,
+	'... and has the key');
 is(as_role('SELECT count(*) FROM event TABLESAMPLE SYSTEM (0) WHERE id > 2000'), 0, '... and can be sampled');
 $db->do($_) for "DROP OWNED BY $role", "DROP ROLE $role";
 done_testing();

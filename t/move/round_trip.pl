@@ -241,7 +241,7 @@ like(obstacles('typed'),
 	qr/^0A000\nIt is unlogged.\nIt is a table of type public.pair.\n.* primary key typed_pkey, .*\n$/,
 	'the kind of a table may be an obstacle');
 like(obstacles('part'),
-	qr/^0A000\nPartitioned table public.parent has .* public.parent_pkey.\nPublication news includes it.\n$/,
+	qr/^0A000\nPublication news includes it.\n$/,
 	'... or its parent');
 like(obstacles('member'), qr/^0A000\nIt belongs to extension htable_fdw.\nColumn id: .* would not be unique.*\n$/,
 	'... or its extension and key type');

@@ -21,10 +21,12 @@ my %tables = (
 	plain => [ $cells, q{row_marker 'f:m', insert_mode 'upsert'} ],
 	expiring => [ $cells, q{row_marker 'f:m', row_ttl '86400'} ],
 	versions => [ $cells, q{shape 'versions'} ],
-	cells => [ qq{q text OPTIONS (column ':qualifier'), kind text OPTIONS (column ':value'), $time}, q{shape 'cells'} ]);
+	cells => [ qq{q text OPTIONS (column ':qualifier'), kind text OPTIONS (column ':value'), $time},
+		q{shape 'cells'} ]);
 $t->htool("create\t$hbase\tf");
 $db->do("CREATE FOREIGN TABLE $_ (device int NOT NULL, at int NOT NULL, $tables{$_}[0]) SERVER hbase"
-	. " OPTIONS (table_name '$hbase', key 'device, at', family 'f', encoding 'binary', $tables{$_}[1])") for keys %tables;
+	. " OPTIONS (table_name '$hbase', key 'device, at', family 'f', encoding 'binary', $tables{$_}[1])")
+	for keys %tables;
 
 # Only the older half of each device's rows has the kind "old", a note and a recent time.
 $db->do($_) for 'SET max_parallel_workers_per_gather = 0', q{INSERT INTO plain

@@ -103,6 +103,11 @@ step('an upsert beside a moved partition', owner => '1,2; 11,2',
 	'INSERT INTO visit VALUES (1), (11)', q{SELECT ext.htable_move('old', 'hbase')},
 	'INSERT INTO visit VALUES (1), (11) ON CONFLICT (id) DO UPDATE SET n = visit.n + 1 RETURNING *');
 
+step('a foreign key to a moved table', owner => qr/^SQLSTATE 23503/,
+	'CREATE TABLE remark (event bigint REFERENCES event ON UPDATE CASCADE INITIALLY DEFERRED)',
+	'INSERT INTO remark VALUES (500), (501)', 'INSERT INTO remark VALUES (502)');
+step('... cascades', owner => '500; 502', 'UPDATE event SET id = 502 WHERE id = 501', 'TABLE remark');
+
 # ---- copies ----
 
 step('a mirror', postgres => 2000, q{SELECT ext.htable_mirror('item', 'item_here')},

@@ -12,7 +12,8 @@ use HTableUnsent;
 use Test::More;
 
 my $t = HTableTest->begin('no_shared_memory', bare => 1);
-plan skip_all => 'PostgreSQL itself raises an error for a missing segment' if $t->connect->{pg_server_version} >= 170_000;
+plan skip_all => 'PostgreSQL itself raises an error for a missing segment'
+	if $t->connect->{pg_server_version} >= 170_000;
 my $u = HTableUnsent->new($t, max_connections => 2000);
 my $pg = $u->{pg};
 my $refused = qr/^53200 .*Enlarge \/dev\/shm/s;

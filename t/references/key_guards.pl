@@ -1,0 +1,155 @@
+# key_guards.pl - nothing undermines a foreign key in HBase: no DDL, write mode, setting or other role.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableTest qw(messages_of);
+use HTableUtils qw(outcome state_of);
+use Test::More;
+
+my $t = HTableTest->begin('key_guards');
+my $db = $t->connect;
+my ($owner, $user) = map {"key_guards_$_"} qw(owner user);
+my $hbase = $t->table($$);
+$db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; GRANT CREATE ON SCHEMA public TO $_") for $owner, $user;
+$db->do(<<"SQL");
+CREATE USER MAPPING IF NOT EXISTS FOR $owner SERVER hbase;
+GRANT USAGE ON FOREIGN SERVER hbase TO $owner; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA public TO $owner;
+SET ROLE $owner; SET client_min_messages = notice;
+CREATE TABLE feed (id int PRIMARY KEY);
+CREATE TABLE entry (id int PRIMARY KEY, feed int REFERENCES feed ON DELETE CASCADE, code text);
+CREATE UNIQUE INDEX by_code ON entry (code);
+CREATE TABLE file (entry int REFERENCES entry ON DELETE CASCADE);
+CREATE TABLE pin (code varchar REFERENCES entry (code) ON UPDATE RESTRICT);
+INSERT INTO feed VALUES (1), (2); INSERT INTO entry SELECT n, 1 + n % 2, n FROM generate_series(1, 200) n;
+INSERT INTO file SELECT id FROM entry; INSERT INTO pin VALUES (1);
+GRANT SELECT, DELETE, TRIGGER, REFERENCES ON feed TO $user; GRANT INSERT, TRIGGER ON file TO $user
+SQL
+
+# Returns the result of statements that are rolled back, or their SQLSTATE.
+sub tried
+{
+	my ($sql, $session) = (@_, $db);
+	$session->do('BEGIN');
+	my $result = outcome($session, $sql);
+	$session->do('ROLLBACK');
+	return $result =~ s/^SQLSTATE //r;
+}
+
+sub fields_of
+{
+	state_of($db, $_[0]);
+	return join "\n", map { $db->pg_error_field($_) // '' } qw(state primary detail schema table constraint);
+}
+
+# ---- the move ----
+
+my $move = "SELECT htable_move('entry', 'hbase', '$hbase')";
+like(messages_of($db, "$_->[0]; $move"), qr/$_->[1].* ON DELETE \w.*rows will stay.*DROP CONSTRAINT/s,
+	"the move refuses $_->[0]")
+	for [ 'CREATE TABLE x (e int REFERENCES entry MATCH FULL)', 'MATCH FULL' ],
+	[ 'CREATE TABLE x (e int REFERENCES entry ON DELETE SET DEFAULT)', 'SET DEFAULT' ],
+	[ 'CREATE TABLE x (e int REFERENCES entry) PARTITION BY LIST (e)', 'partitioning' ],
+	[ 'CREATE UNLOGGED TABLE x (e int REFERENCES entry)', 'unlogged' ],
+	[ 'CREATE TABLE x (e char(3) REFERENCES entry (code))', 'has type' ],
+	[ 'RESET ROLE; CREATE TABLE x (e int REFERENCES entry)', 'different owners' ];
+my @violations = ('INSERT INTO entry VALUES (500, 9)', 'INSERT INTO file VALUES (1), (998), (999)', 'DELETE FROM feed',
+	q{UPDATE entry SET code = 'x' WHERE id = 1}, "SET ROLE $user; INSERT INTO file VALUES (999)");
+my @fields = map { fields_of($_) } @violations;
+like(messages_of($db, $move), qr/"entry_feed_fkey" .* has no index.*"feed" now depend.*"file".*"pin"/s,
+	'it names unindexed keys and dependent tables');
+is(fields_of($_), shift @fields, "PostgreSQL's error for $_") for @violations;
+is(outcome($db, q{SELECT * FROM htable_foreign_keys WHERE referring_table = 'file'::regclass}),
+	'file,file_entry_fkey,entry,1,FOREIGN KEY (entry) REFERENCES public.entry(id) ON DELETE CASCADE', 'the view');
+
+# ---- DDL and writes ----
+
+my $keys = 'SELECT count(*) FROM htable_foreign_keys';
+my $triggers = q{SELECT count(*) FROM pg_trigger WHERE tgname ~ '^RI_htable'};
+my $orphan = 'INSERT INTO file VALUES (999)';
+my $cascade = 'DELETE FROM feed WHERE id = 1';
+my $id = outcome($db, q{SELECT DISTINCT left(tgname, 34) FROM pg_trigger WHERE tgrelid = 'file'::regclass});
+my $second = "CREATE FOREIGN TABLE x (id int, feed int) SERVER hbase OPTIONS (table_name '$hbase', key 'id',"
+	. q{ family 'cf', encoding 'postgres')};
+my $function = 'CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS';
+is(state_of($db, 'DROP INDEX CONCURRENTLY by_code'), '2BP01', 'DROP INDEX CONCURRENTLY is refused in time');
+is(tried('DROP INDEX by_code'), '2BP01', '... and so is DROP INDEX');
+is(outcome($db, "DROP INDEX by_code CASCADE; $keys"), 2, '... unless it cascades');
+is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
+	map({ [ $_, '2BP01' ] } 'DROP TABLE feed', 'DROP FOREIGN TABLE entry', 'ALTER TABLE feed DROP id',
+		'ALTER TABLE feed DROP CONSTRAINT feed_pkey', map {qq{DROP TRIGGER "${id}_$_" ON file}} qw(from end)),
+	map({ [ "$_; $triggers", 4 ] } 'DROP TABLE feed CASCADE', 'DROP TABLE file', 'ALTER TABLE feed DROP id CASCADE',
+		'ALTER TABLE entry DROP feed', 'ALTER TABLE feed DROP CONSTRAINT feed_pkey CASCADE',
+		'ALTER TABLE file RENAME CONSTRAINT file_entry_fkey TO k; ALTER TABLE file DROP CONSTRAINT k'),
+	map({ [ $_, '0A000' ] } 'TRUNCATE feed', 'TRUNCATE feed CASCADE', 'ALTER TABLE feed SET UNLOGGED',
+		'CREATE TABLE x () INHERITS (feed)', "$second; DELETE FROM x", 'CREATE TEMP TABLE x (e int REFERENCES entry)',
+		'CREATE TABLE x (entry int) PARTITION BY LIST (entry); ALTER TABLE x ATTACH PARTITION file DEFAULT',
+		q{ALTER FOREIGN TABLE entry ALTER feed OPTIONS (column 'cf:x')},
+		q{ALTER FOREIGN TABLE entry ADD at timestamptz OPTIONS (column ':timestamp')},
+		map({"ALTER FOREIGN TABLE entry OPTIONS ($_)"} 'DROP exclusive', q{SET write_mode 'through'}, q{row_ttl '9'},
+			q{insert_mode 'upsert'}, q{SET table_name 'x'}, q{on_bad_value 'skip'}),
+		map {"SET htable_fdw.write_mode = $_; INSERT INTO entry VALUES (500, 9)"} qw(through bulk)),
+	map({ [ "$_; $orphan", 23503 ] } 'ALTER TABLE file DISABLE TRIGGER USER', 'ALTER TABLE file ALTER entry TYPE int8',
+		'ALTER TABLE entry RENAME TO x; ALTER TABLE x RENAME id TO k', "RESET ROLE; ALTER TABLE file OWNER TO $user"),
+	[ 'ALTER TABLE file ALTER entry TYPE int USING entry + 1', 23503 ],
+	[ 'ALTER TABLE file ADD e int DEFAULT 999 REFERENCES entry', 23503 ],
+	[ "$function 'BEGIN NEW.feed = 9; RETURN NEW; END'; CREATE TRIGGER t BEFORE UPDATE ON entry FOR EACH ROW
+		EXECUTE FUNCTION f(); UPDATE entry SET code = 'x' WHERE id = 2", 23503 ],
+	[ "COPY entry FROM PROGRAM 'echo 500,9,' CSV" =~ s/^/RESET ROLE;/r, 23503 ],
+	[ 'MERGE INTO entry USING (VALUES (500)) v (k) ON id = k WHEN NOT MATCHED THEN INSERT VALUES (k, 9)', 23503 ],
+	[ 'CREATE TABLE x (e text REFERENCES entry)', 42804 ], [ 'CREATE TABLE x (e int REFERENCES entry (feed))', 42830 ],
+	[ 'ALTER TABLE file ADD CONSTRAINT file_entry_fkey CHECK (true)', 42710 ],
+	[ "CREATE TABLE IF NOT EXISTS file (entry int REFERENCES entry); $keys", 2 ],
+	[ 'ALTER TABLE file DISABLE TRIGGER ALL', 42501 ], [ qq{ALTER TRIGGER "${id}_end" ON file RENAME TO x}, 42939 ],
+	[ "RESET ROLE; ALTER TABLE file DISABLE TRIGGER ALL; $orphan", 1 ],
+	[ "DELETE FROM entry; TRUNCATE feed; $keys", 2 ];
+$db->do(q{ALTER FOREIGN TABLE entry OPTIONS (truncatable 'true')});
+like(messages_of($db, $_), qr/cannot bypass the foreign keys/, $_)
+	for 'TRUNCATE entry', "SELECT htable_alter_family('hbase', '$hbase', 'alter', 'cf', '{\"TTL\": 5}')";
+is(tried('CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)', $t->connect), '0A000',
+	'another owner is refused');
+is(tried("SET ROLE $owner; $_", $t->connect), 23503, "without preloading: $_")
+	for $orphan, 'CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)';
+
+# ---- roles and settings ----
+
+my $files = 'RESET ROLE; RESET ALL; SELECT count(*) FROM file';
+is(tried("$_; $cascade; $files"), 100, "a cascade is complete after $_" =~ s/\s+/ /gr) for
+	"SET ROLE $user", q{SET htable_fdw.as_of = '2001-01-01'}, 'SET htable_fdw.write_mode = through',
+	'ALTER TABLE file ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY',
+	"SET ROLE $user; CREATE TEMP TABLE file (entry int); ALTER TABLE file RENAME TO entry",
+	q{CREATE FUNCTION eq(int, int) RETURNS bool RETURN $1 = 1; SET search_path = public, pg_catalog;
+		CREATE OPERATOR = (FUNCTION = eq, LEFTARG = int, RIGHTARG = int)};
+is(outcome($db, 'SELECT count(*) FROM entry'), 200, '... and is rolled back');
+is(tried("RESET ROLE; SET htable_fdw.examined_rows_limit = 20; $cascade"), 53400, 'the budget fails a cascade');
+like(messages_of($db, "$function 'BEGIN RAISE ''as %'', current_user; END'; CREATE TRIGGER t BEFORE DELETE ON file"
+	. " FOR EACH ROW EXECUTE FUNCTION f(); SET ROLE $user; $cascade"), qr/as $owner/, 'it runs as the owner');
+is(tried("$function 'BEGIN ASSERT NOT EXISTS (SELECT FROM entry WHERE feed = 1); RETURN NULL; END';"
+	. " CREATE TRIGGER t AFTER DELETE ON feed FOR EACH ROW EXECUTE FUNCTION f(); $cascade"), 1,
+	"the user's AFTER triggers see its effect");
+my $attach = 'AFTER INSERT ON x FOR EACH ROW WHEN (NEW.id > 0) EXECUTE FUNCTION htable_check_foreign_key(1)';
+is(tried("SET ROLE $user; CREATE TABLE x (id int); $_->[0]; INSERT INTO x VALUES (1)"), $_->[1], $_->[0]) for
+	[ "CREATE TRIGGER t $attach", '39P01' ], [ qq{CREATE TRIGGER "${id}_to" $attach}, 42501 ],
+	[ 'CREATE TRIGGER "RI_htable_' . '0' x 24 . qq{_to" $attach}, 55000 ],
+	[ qq{CREATE OR REPLACE TRIGGER "${id}_from" $attach} =~ s/ON x/ON file/r =~ s/NEW.id/NEW.entry/r, 42501 ],
+	map { [ $_, 42501 ] } 'ALTER TABLE x ADD FOREIGN KEY (id) REFERENCES entry',
+	'ALTER TABLE file DROP CONSTRAINT file_entry_fkey', 'ALTER TABLE file RENAME CONSTRAINT file_entry_fkey TO k';
+
+# ---- dumps ----
+
+my $copy = "$t->{database}_copy";
+$db->do($_) for q{SELECT htable_add_parent('entry')}, 'RESET ROLE', "DROP DATABASE IF EXISTS $copy",
+	"CREATE DATABASE $copy";
+is(system('bash', '-ec', 'dump=$(mktemp); trap \'rm $dump\' EXIT; pg_dump -Fc -f $dump $0; pg_restore -j4 -d $1 $dump;'
+	. ' pg_restore --clean -d $1 $dump', $t->{database}, $copy), 0, 'a dump is restored in parallel, and over itself');
+my $restored = DBI->connect("dbi:Pg:dbname=$copy", '', '', { RaiseError => 1, PrintError => 0 });
+is(join(' ', map { tried($_, $restored) } $orphan, "$cascade; $files", "SET htable_fdw.read_only = on; $cascade"),
+	'23503 100 25006', '... has the keys, and cascades unless it is read-only');
+$restored->disconnect;
+is(tried('CREATE TABLE x PARTITION OF entry FOR VALUES FROM (900) TO (990)'), '0A000', 'no second partition');
+like(messages_of($db, "SELECT htable_drop_table('hbase', '$hbase', true)"), qr/lose their referenced rows/,
+	'dropping the HBase table warns');
+$db->do($_) for "DROP DATABASE $copy", "DROP OWNED BY $owner, $user CASCADE", "DROP ROLE $owner, $user";
+done_testing();
