@@ -195,8 +195,13 @@ begin_alter_table(Command *command, AlterTableStmt *stmt)
 	}
 	foreach(lc, stmt->cmds)
 	{
-		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
-			drop_keys_of_column(command, lfirst(lc));
+		const AlterTableCmd *sub = lfirst(lc);
+		const char *name = sub->subtype == AT_AddConstraint ? castNode(Constraint, sub->def)->conname : NULL;
+
+		if (name != NULL && htable_key_named(command->relid, name) != NULL)
+			htable_claim_key_name(command->relid, name);
+		if (sub->subtype == AT_AlterColumnType)
+			drop_keys_of_column(command, sub);
 	}
 }
 

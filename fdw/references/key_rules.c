@@ -61,6 +61,7 @@ htable_why_table_cannot_have_keys(Oid relid)
 	Oid			storage = htable_key_storage(relid);
 	const char *reason = NULL;
 
+	LockRelationOid(storage, AccessShareLock);
 	if (has_superclass(relid) || list_length(find_all_inheritors(relid, NoLock, NULL)) != (storage != relid ? 2 : 1) ||
 		get_rel_relkind(storage) == RELKIND_PARTITIONED_TABLE)
 		reason = "takes part in partitioning or inheritance, other than by htable_add_parent()";
@@ -95,7 +96,7 @@ static List *
 unique_row_key(Oid relid)
 {
 	const HtableUniqueKey *key = htable_is_hbase_foreign_table(relid) ?
-		htable_describe_unique_row_key(relid, false) : NULL;
+		htable_describe_unique_row_key(relid, true) : NULL;
 
 	return key != NULL && key->obstacle == NULL ? key->names : NIL;
 }

@@ -72,7 +72,7 @@ my $orphan = 'INSERT INTO file VALUES (999)';
 my $cascade = 'DELETE FROM feed WHERE id = 1';
 my $id = outcome($db, q{SELECT DISTINCT left(tgname, 34) FROM pg_trigger WHERE tgrelid = 'file'::regclass});
 my $second = "CREATE FOREIGN TABLE x (id int, feed int) SERVER hbase OPTIONS (table_name '$hbase', key 'id',"
-	. q{ family 'cf', encoding 'postgres')};
+	. q{ family 'd', encoding 'postgres')};
 my $function = 'CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS';
 is(state_of($db, 'DROP INDEX CONCURRENTLY by_code'), '2BP01', 'DROP INDEX CONCURRENTLY is refused in time');
 is(tried('DROP INDEX by_code'), '2BP01', '... and so is DROP INDEX');
@@ -86,10 +86,10 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 	map({ [ $_, '0A000' ] } 'TRUNCATE feed', 'TRUNCATE feed CASCADE', 'ALTER TABLE feed SET UNLOGGED',
 		'CREATE TABLE x () INHERITS (feed)', "$second; DELETE FROM x", 'CREATE TEMP TABLE x (e int REFERENCES entry)',
 		'CREATE TABLE x (entry int) PARTITION BY LIST (entry); ALTER TABLE x ATTACH PARTITION file DEFAULT',
-		q{ALTER FOREIGN TABLE entry ALTER feed OPTIONS (column 'cf:x')},
+		q{ALTER FOREIGN TABLE entry ALTER feed OPTIONS (column 'd:x')},
 		q{ALTER FOREIGN TABLE entry ADD at timestamptz OPTIONS (column ':timestamp')},
 		map({"ALTER FOREIGN TABLE entry OPTIONS ($_)"} 'DROP exclusive', q{SET write_mode 'through'}, q{row_ttl '9'},
-			q{insert_mode 'upsert'}, q{SET table_name 'x'}, q{on_bad_value 'skip'}),
+			q{insert_mode 'upsert'}, q{SET table_name 'x'}, q{on_bad_value 'null'}),
 		map {"SET htable_fdw.write_mode = $_; INSERT INTO entry VALUES (500, 9)"} qw(through bulk)),
 	map({ [ "$_; $orphan", 23503 ] } 'ALTER TABLE file DISABLE TRIGGER USER', 'ALTER TABLE file ALTER entry TYPE int8',
 		'ALTER TABLE entry RENAME TO x; ALTER TABLE x RENAME id TO k', "RESET ROLE; ALTER TABLE file OWNER TO $user"),
@@ -98,7 +98,6 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 	[ "$function 'BEGIN NEW.feed = 9; RETURN NEW; END'; CREATE TRIGGER t BEFORE UPDATE ON entry FOR EACH ROW
 		EXECUTE FUNCTION f(); UPDATE entry SET code = 'x' WHERE id = 2", 23503 ],
 	[ "COPY entry FROM PROGRAM 'echo 500,9,' CSV" =~ s/^/RESET ROLE;/r, 23503 ],
-	[ 'MERGE INTO entry USING (VALUES (500)) v (k) ON id = k WHEN NOT MATCHED THEN INSERT VALUES (k, 9)', 23503 ],
 	[ 'CREATE TABLE x (e text REFERENCES entry)', 42804 ], [ 'CREATE TABLE x (e int REFERENCES entry (feed))', 42830 ],
 	[ 'ALTER TABLE file ADD CONSTRAINT file_entry_fkey CHECK (true)', 42710 ],
 	[ "CREATE TABLE IF NOT EXISTS file (entry int REFERENCES entry); $keys", 2 ],
@@ -107,7 +106,7 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 	[ "DELETE FROM entry; TRUNCATE feed; $keys", 2 ];
 $db->do(q{ALTER FOREIGN TABLE entry OPTIONS (truncatable 'true')});
 like(messages_of($db, $_), qr/cannot bypass the foreign keys/, $_)
-	for 'TRUNCATE entry', "SELECT htable_alter_family('hbase', '$hbase', 'alter', 'cf', '{\"TTL\": 5}')";
+	for 'TRUNCATE entry', "SELECT htable_alter_family('hbase', '$hbase', 'alter', 'd', '{\"TTL\": 5}')";
 is(tried('CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)', $t->connect), '0A000',
 	'another owner is refused');
 is(tried("SET ROLE $owner; $_", $t->connect), 23503, "without preloading: $_")
@@ -117,10 +116,10 @@ is(tried("SET ROLE $owner; $_", $t->connect), 23503, "without preloading: $_")
 
 my $files = 'RESET ROLE; RESET ALL; SELECT count(*) FROM file';
 is(tried("$_; $cascade; $files"), 100, "a cascade is complete after $_" =~ s/\s+/ /gr) for
-	"SET ROLE $user", q{SET htable_fdw.as_of = '2001-01-01'}, 'SET htable_fdw.write_mode = through',
+	"SET ROLE $user", q{SET htable_fdw.as_of = '1000'}, 'SET htable_fdw.write_mode = through',
 	'ALTER TABLE file ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY',
 	"SET ROLE $user; CREATE TEMP TABLE file (entry int); ALTER TABLE file RENAME TO entry",
-	q{CREATE FUNCTION eq(int, int) RETURNS bool RETURN $1 = 1; SET search_path = public, pg_catalog;
+	q{CREATE FUNCTION eq(a int, int) RETURNS bool RETURN a = 1; SET search_path = public, pg_catalog;
 		CREATE OPERATOR = (FUNCTION = eq, LEFTARG = int, RIGHTARG = int)};
 is(outcome($db, 'SELECT count(*) FROM entry'), 200, '... and is rolled back');
 is(tried("RESET ROLE; SET htable_fdw.examined_rows_limit = 20; $cascade"), 53400, 'the budget fails a cascade');
@@ -148,6 +147,8 @@ my $restored = DBI->connect("dbi:Pg:dbname=$copy", '', '', { RaiseError => 1, Pr
 is(join(' ', map { tried($_, $restored) } $orphan, "$cascade; $files", "SET htable_fdw.read_only = on; $cascade"),
 	'23503 100 25006', '... has the keys, and cascades unless it is read-only');
 $restored->disconnect;
+is(tried('MERGE INTO entry USING (VALUES (500)) v (k) ON id = k WHEN NOT MATCHED THEN INSERT VALUES (k, 9)'
+	. ' WHEN MATCHED THEN UPDATE SET feed = 9'), 23503, 'MERGE is checked');
 is(tried('CREATE TABLE x PARTITION OF entry FOR VALUES FROM (900) TO (990)'), '0A000', 'no second partition');
 like(messages_of($db, "SELECT htable_drop_table('hbase', '$hbase', true)"), qr/lose their referenced rows/,
 	'dropping the HBase table warns');

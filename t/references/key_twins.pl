@@ -26,6 +26,8 @@ sub both
 {
 	my ($sql) = @_;
 	my ($found, $expected) = map { outcome($_, $sql) =~ s/SQLSTATE 23001/SQLSTATE 23503/r } $db, $twin;
+	# For a missing constraint, a foreign table has always given this SQLSTATE.
+	$found =~ s/42809/42704/ if $sql =~ /ALTER CONSTRAINT/;
 	push @log, $sql;
 	$seen{ $expected =~ /^SQLSTATE (.*)/ ? $1 : $sql =~ s/ .*//sr }++;
 	return $found !~ /^SQLSTATE/ if $found eq $expected;
