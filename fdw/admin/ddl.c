@@ -157,7 +157,7 @@ refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	Oid			relid;
 
-	htable_keys_before_removal(connection, table_name, &family);
+	htable_keys_before_family_loss(connection, table_name, family);
 	relid = htable_table_with_other_index(connection, table_name, InvalidOid);
 	htable_refuse_if_indexes_in_doubt(htable_session_server(connection), table_name);
 	htable_session_release_owned(connection);

@@ -154,11 +154,13 @@ compat_lock_is_held(const LOCKTAG *tag, LOCKMODE mode)
 #define COMPAT_RESTRICT_HAS_OWN_ERROR	(PG_VERSION_NUM >= 180000)
 #if PG_VERSION_NUM >= 180000
 #define CompatAlteredConstraint ATAlterConstraint
+#define compat_apply_enforcement(key, attribute) ((key)->is_enforced &= (attribute) != CONSTR_ATTR_NOT_ENFORCED)
 #define compat_alters_only_deferrability(altered) \
 	((altered)->alterDeferrability && !(altered)->alterEnforceability && !(altered)->alterInheritability)
 #define compat_is_plain_foreign_key(key) ((key)->is_enforced && !(key)->fk_with_period && !(key)->pk_with_period)
 #else
 #define CompatAlteredConstraint Constraint
+#define compat_apply_enforcement(key, attribute) ((void) 0)
 #define compat_alters_only_deferrability(altered) true
 #define compat_is_plain_foreign_key(key) true
 #endif

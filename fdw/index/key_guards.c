@@ -12,6 +12,8 @@
 #include "catalog/pg_trigger.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 static HtableStoredTrigger *
 read_trigger(HeapTuple tuple, TupleDesc desc)
@@ -26,14 +28,14 @@ read_trigger(HeapTuple tuple, TupleDesc desc)
 		form->oid, form->tgrelid, form->tgfoid, pstrdup(NameStr(form->tgname)),
 		.is_clone = OidIsValid(form->tgparentid),.condition = is_null ? NULL : TextDatumGetCString(condition)
 	};
-	trigger->suffix = trigger->name + strnlen(trigger->name, HTABLE_KEY_ID_LENGTH);
+	trigger->suffix = trigger->name + HTABLE_KEY_ID_LENGTH;
 	for (int i = 0; i < form->tgnargs; i++, argument += strlen(argument) + 1)
 		trigger->arguments = lappend(trigger->arguments, argument);
 	return trigger;
 }
 
-List *
-htable_stored_key_triggers(Oid relid, const char *prefix)
+static List *
+read_triggers(Oid relid, const char *prefix, Snapshot snapshot)
 {
 	Relation	catalog = table_open(TriggerRelationId, AccessShareLock);
 	List	   *triggers = NIL;
@@ -47,54 +49,81 @@ htable_stored_key_triggers(Oid relid, const char *prefix)
 	ScanKeyInit(&keys[0], Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
 	ScanKeyInit(&keys[1], Anum_pg_trigger_tgname, BTGreaterEqualStrategyNumber, F_NAMEGE, NameGetDatum(&bounds[0]));
 	ScanKeyInit(&keys[2], Anum_pg_trigger_tgname, BTLessStrategyNumber, F_NAMELT, NameGetDatum(&bounds[1]));
-	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, NULL, OidIsValid(relid) ? 3 : 2,
+	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, snapshot, OidIsValid(relid) ? 3 : 2,
 							  OidIsValid(relid) ? keys : keys + 1);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		triggers = lappend(triggers, read_trigger(tuple, RelationGetDescr(catalog)));
+	{
+		if (htable_is_key_trigger(NameStr(((Form_pg_trigger) GETSTRUCT(tuple))->tgname)))
+			triggers = lappend(triggers, read_trigger(tuple, RelationGetDescr(catalog)));
+	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return triggers;
 }
 
+List *
+htable_stored_key_triggers(Oid relid, const char *prefix)
+{
+	return read_triggers(relid, prefix, NULL);
+}
+
 bool
 htable_is_key_trigger(const char *name)
 {
-	return strncmp(name, HTABLE_KEY_TRIGGER_PREFIX, strlen(HTABLE_KEY_TRIGGER_PREFIX)) == 0 &&
-		strlen(name) > HTABLE_KEY_ID_LENGTH;
+	int			len = strlen(HTABLE_KEY_TRIGGER_PREFIX);
+
+	if (strncmp(name, HTABLE_KEY_TRIGGER_PREFIX, len) != 0 ||
+		len + strspn(name + len, "0123456789abcdef") != HTABLE_KEY_ID_LENGTH)
+		return false;
+	name += HTABLE_KEY_ID_LENGTH;
+	return strcmp(name, "_from") == 0 || strcmp(name, "_to") == 0 || strcmp(name, "_end") == 0;
 }
 
+/* Any role can declare a table with keys.  So they refuse only a `writer` that their owner could drop, or warn. */
 static void
-refuse_bypass(Oid relid, const char *reason)
+refuse_bypass(Oid relid, Relation writer, const char *reason)
 {
-	ereport(ERROR,
+	bool		refuses = writer == NULL ||
+		has_privs_of_role(GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid)),
+						  writer->rd_rel->relowner);
+
+	ereport(refuses ? ERROR : WARNING,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot bypass the foreign keys of foreign table \"%s\"", get_rel_name(relid)),
+			 errmsg("%s the foreign keys of foreign table \"%s\"", refuses ? "cannot bypass" : "the statement bypasses",
+					get_rel_name(relid)),
 			 errdetail_internal("%s", reason),
-			 errhint("Drop them first. The view htable_foreign_keys lists them.")));
+			 errhint("Drop them in an earlier transaction. The view htable_foreign_keys lists them.")));
 }
 
-/* Has the table a foreign key, or with `only_referenced` one from another table? */
+/* Has the table a foreign key, or with `only_referenced` one from another table?  ROLLBACK may bring one back. */
 static bool
 has_keys(Oid relid, bool only_referenced)
 {
+	List	   *triggers = htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX);
+	Snapshot	before = RegisterSnapshot(GetCatalogSnapshot(TriggerRelationId));
+	List	   *names = NIL;
 	ListCell   *lc;
 
-	foreach(lc, htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX))
+	before->curcid = FirstCommandId;
+	foreach(lc, list_concat(triggers, read_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX, before)))
+		names = lappend(names, ((HtableStoredTrigger *) lfirst(lc))->name);
+	UnregisterSnapshot(before);
+	foreach(lc, names)
 	{
-		const HtableStoredTrigger *trigger = lfirst(lc);
+		const char *name = lfirst(lc);
 
-		if (!only_referenced ||
-			(strcmp(trigger->suffix, "_to") == 0 &&
-			 htable_stored_key_triggers(relid, psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, trigger->name)) == NIL))
+		if (!only_referenced || (strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0 &&
+								 !htable_list_has_name(names, psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, name))))
 			return true;
 	}
 	return false;
 }
 
-/* Returns a foreign table with foreign keys on the connection's HBase table, other than `except`; or InvalidOid. */
-static Oid
-table_with_keys(HtableConnection *connection, const char *table_name, Oid except, bool only_referenced)
+/* Returns the OIDs of the foreign tables with foreign keys on the connection's HBase table, other than `except`. */
+static List *
+tables_with_keys(HtableConnection *connection, const char *table_name, Oid except, bool only_referenced)
 {
+	List	   *found = NIL;
 	ListCell   *lc;
 
 	foreach(lc, htable_exclusive_tables())
@@ -104,43 +133,54 @@ table_with_keys(HtableConnection *connection, const char *table_name, Oid except
 		if (table->relid != except && strcmp(table->table_name, table_name) == 0 &&
 			has_keys(table->relid, only_referenced) &&
 			htable_compare_cluster(htable_cluster_of(connection, table_name), table->serverid) != HTABLE_OTHER_CLUSTER)
-			return table->relid;
+			found = lappend_oid(found, table->relid);
 	}
-	return InvalidOid;
+	return found;
 }
 
 void
 htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name, HtableWriteMode mode)
 {
-	Oid			other = table_with_keys(connection, table_name, RelationGetRelid(rel), false);
+	ListCell   *lc;
 
-	if (OidIsValid(other))
-		refuse_bypass(other, psprintf("Foreign table \"%s\" writes the same HBase table.",
-									  RelationGetRelationName(rel)));
-	if (mode != HTABLE_WRITE_TRANSACTION && rel->trigdesc != NULL && has_keys(RelationGetRelid(rel), false))
-		refuse_bypass(RelationGetRelid(rel), "Only write mode \"transaction\" can undo a write that violates one.");
+	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false))
+		refuse_bypass(lfirst_oid(lc), rel,
+					  psprintf("Foreign table \"%s\" writes the same HBase table.", RelationGetRelationName(rel)));
+	if (mode != HTABLE_WRITE_TRANSACTION && rel->rd_rel->relhastriggers && has_keys(RelationGetRelid(rel), false))
+		refuse_bypass(RelationGetRelid(rel), rel, "Only write mode \"transaction\" can undo a violation.");
 }
 
 void
-htable_keys_before_removal(HtableConnection *connection, const char *table_name, const rc_bytes *family)
+htable_keys_before_truncate(HtableConnection *connection, Relation rel)
 {
-	Oid			relid = table_with_keys(connection, table_name, InvalidOid, family == NULL);
+	ListCell   *lc;
 
-	if (!OidIsValid(relid))
-		return;
-	table_close(table_open(relid, AccessShareLock), NoLock);
-	if (family == NULL || htable_mapping_reads_family(htable_mapping_make(relid), *family))
-		refuse_bypass(relid, "Rows would be removed without the checks and actions of a DELETE.");
+	foreach(lc, tables_with_keys(connection, htable_mapping_make(RelationGetRelid(rel))->table_name, InvalidOid, true))
+		refuse_bypass(lfirst_oid(lc), rel, "TRUNCATE would leave the referring rows, unlike DELETE.");
+}
+
+void
+htable_keys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family)
+{
+	ListCell   *lc;
+
+	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, false))
+	{
+		table_close(table_open(lfirst_oid(lc), AccessShareLock), NoLock);
+		if (htable_mapping_reads_family(htable_mapping_make(lfirst_oid(lc)), family))
+			refuse_bypass(lfirst_oid(lc), NULL, "Rows would be removed without the checks and actions of a DELETE.");
+	}
 }
 
 /* The checks of a key fail while its HBase table is missing, so nothing goes wrong unnoticed. */
 void
 htable_keys_before_drop(HtableConnection *connection, const char *table_name)
 {
-	Oid			relid = table_with_keys(connection, table_name, InvalidOid, true);
+	ListCell   *lc;
 
-	if (OidIsValid(relid))
+	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, true))
 		ereport(WARNING,
-				(errmsg("rows that refer to foreign table \"%s\" lose their referenced rows", get_rel_name(relid)),
+				(errmsg("rows that refer to foreign table \"%s\" lose their referenced rows",
+						get_rel_name(lfirst_oid(lc))),
 				 errhint("Drop the foreign keys, which the view htable_foreign_keys lists.")));
 }

@@ -198,7 +198,8 @@ extern List *htable_stored_key_triggers(Oid relid, const char *prefix);
 /* Raise 0A000 if foreign keys would not hold for a statement's writes, or after the removal of all rows or a family. */
 extern void htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name,
 									 HtableWriteMode mode);
-extern void htable_keys_before_removal(HtableConnection *connection, const char *table_name, const rc_bytes *family);
+extern void htable_keys_before_truncate(HtableConnection *connection, Relation rel);
+extern void htable_keys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family);
 
 /* Warns if foreign keys refer to an HBase table that is about to be dropped. */
 extern void htable_keys_before_drop(HtableConnection *connection, const char *table_name);

@@ -57,9 +57,12 @@ concerns_hbase(const Command *command, const Node *node)
 {
 	const Constraint *constraint = (const Constraint *) node;
 
-	return IsA(node, Constraint) && constraint->contype == CONSTR_FOREIGN &&
-		(command->is_in_hbase || (is_in_hbase(RangeVarGetRelid(constraint->pktable, NoLock, true)) &&
-								  !equal(constraint->pktable, command->name))) && OidIsValid(htable_key_function());
+	if (!IsA(node, Constraint) || constraint->contype != CONSTR_FOREIGN || !OidIsValid(htable_key_function()))
+		return false;
+	if (command->name != NULL && command->name->schemaname == NULL && constraint->pktable->schemaname == NULL &&
+		strcmp(command->name->relname, constraint->pktable->relname) == 0)
+		return command->is_in_hbase;
+	return command->is_in_hbase || is_in_hbase(RangeVarGetRelid(constraint->pktable, NoLock, true));
 }
 
 /* The parser lists DEFERRABLE and its kin as further constraints of the column. */
@@ -73,10 +76,11 @@ take_keys_of_column(Command *command, ColumnDef *column)
 	{
 		ConstrType	type = lfirst_node(Constraint, lc)->contype;
 
-		if (type < CONSTR_ATTR_DEFERRABLE || type > CONSTR_ATTR_IMMEDIATE)
+		if (type < CONSTR_ATTR_DEFERRABLE)
 			key = concerns_hbase(command, lfirst(lc)) ? lfirst(lc) : NULL;
 		if (key == NULL)
 			continue;
+		compat_apply_enforcement(key, type);
 		key->fk_attrs = list_make1(makeString(column->colname));
 		key->initdeferred |= type == CONSTR_ATTR_DEFERRED;
 		key->deferrable |= type == CONSTR_ATTR_DEFERRABLE || key->initdeferred;
@@ -311,10 +315,13 @@ end_command(Command *command)
 	{
 		HtableForeignKey *key = htable_key_named(command->relid, lfirst(lc));
 
-		if (key == NULL || key->is_valid)
+		if (key == NULL)
 			continue;
+		/* Even a valid key is checked, since a restore sets only its local table back. */
 		LockRelationOid(key->to.relid, RowShareLock);
 		htable_validate_key(key);
+		if (key->is_valid)
+			continue;
 		key->is_valid = true;
 		htable_store_key_arguments(key);
 	}
@@ -356,7 +363,8 @@ drop_incomplete_keys(const Node *stmt)
 
 	foreach(lc, htable_query(InvalidOid, psprintf("SELECT DISTINCT left(address_names[3], %d) "
 												  "FROM pg_event_trigger_dropped_objects() "
-												  "WHERE object_type = 'trigger' AND address_names[3] ~ '^%s.{25}'",
+												  "WHERE object_type = 'trigger' "
+												  "AND address_names[3] ~ '^%s[0-9a-f]{24}_(from|to|end)$'",
 												  HTABLE_KEY_ID_LENGTH, HTABLE_KEY_TRIGGER_PREFIX)))
 	{
 		const char *id = htable_key_id_of(lfirst(lc));
@@ -473,6 +481,10 @@ check_subcommands(const AlterTableStmt *stmt)
 		{
 			const HtableForeignKey *key = lfirst(lc);
 
+			if (lfirst_node(AlterTableCmd, sub)->subtype == AT_ChangeOwner &&
+				htable_key_owner(key->from.relid) != htable_key_owner(key->to.relid))
+				ereport(WARNING, (errmsg("the tables of foreign key \"%s\" now have different owners", key->name),
+								  errhint("Give them one owner, or a dump cannot restore the key.")));
 			if (reinterprets_key(stmt, lfirst(sub), relid, &key->from) ||
 				reinterprets_key(stmt, lfirst(sub), relid, &key->to))
 				htable_refuse_key(key->name, "The statement could change the values of its columns.");
@@ -485,6 +497,7 @@ static void
 check_handmade_trigger(const char *name)
 {
 	List	   *seen = NIL;
+	Oid			owner = InvalidOid;
 	ListCell   *lc;
 
 	foreach(lc, htable_is_key_trigger(name) ? htable_stored_key_triggers(InvalidOid, htable_key_id_of(name)) : NIL)
@@ -498,6 +511,9 @@ check_handmade_trigger(const char *name)
 			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 							errmsg("trigger \"%s\" of a foreign key already exists on another table", name),
 							errhint("Add the key with ALTER TABLE instead.")));
+		if (OidIsValid(owner) && owner != htable_key_owner(trigger->relid))
+			htable_refuse_key(name, "Its tables have different owners.");
+		owner = htable_key_owner(trigger->relid);
 		seen = lappend(seen, trigger->name);
 	}
 }

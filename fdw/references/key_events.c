@@ -6,8 +6,8 @@
  * that of PostgreSQL, which handles one row after another.  A check concerns values and not rows, so it stays right
  * when the row changes again.
  *
- * A referring row locks its referenced row, and so waits for that row's removal, or the removal waits for it.  Where a
- * row lock in HBase does not do that, a lock on the key takes its place.
+ * A referring row locks its referenced row, and so waits for that row's removal, or the removal waits for it.  Beyond
+ * the limit of row locks in HBase, a lock on the key takes their place.
  */
 #include "references.h"
 #include "fdw/commit/commit.h"
@@ -20,6 +20,7 @@
 #include "storage/lmgr.h"
 #include "utils/fmgroids.h"
 #include "utils/memutils.h"
+#include "utils/portal.h"
 #include "utils/snapmgr.h"
 
 PG_FUNCTION_INFO_V1(htable_check_foreign_key);
@@ -50,6 +51,7 @@ typedef enum EventKind
 
 typedef struct Event
 {
+	const List *types;			/* HtableKeyTrigger.types when the event was queued. */
 	Oid			trigger;
 	EventKind	kind;
 	int			depth;			/* pg_trigger_depth(), which tells a nested statement's events from its caller's. */
@@ -73,6 +75,7 @@ static struct
 {
 	List	   *queued;
 	List	   *deferred;
+	int			checked;		/* All of `deferred` before this position are checked. */
 	List	   *timings;
 	SubTransactionId last_checked_in;	/* The greatest Event.checked_in. */
 	bool		has_run_action;
@@ -141,6 +144,10 @@ group_events(const List *events, int start, int end)
 			groups = lappend(groups, group = palloc_object(EventGroup));
 			*group = (EventGroup) {event, lock_tables_of_trigger(event->trigger)};
 		}
+		if (group->trigger != NULL && !equal(event->types, group->trigger->types))
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+							errmsg("foreign key \"%s\" was replaced while it had pending checks",
+								   group->trigger->key->name)));
 		if (end - start == 1 || event->kind == CASCADE_UPDATE ||
 			htable_keymap_add(&group->seen, CurrentMemoryContext, (rc_bytes) {(uint8 *) event->values, event->len}, 0))
 			group->rows = lappend(group->rows, event->values);
@@ -305,7 +312,7 @@ htable_run_deferred_key_checks(const char *id)
 	List	   *due = NIL;
 	ListCell   *lc;
 
-	foreach(lc, xact.deferred)
+	for_each_from(lc, xact.deferred, xact.checked)
 	{
 		Event	   *event = lfirst(lc);
 		const HtableKeyTrigger *trigger;
@@ -317,6 +324,8 @@ htable_run_deferred_key_checks(const char *id)
 		xact.last_checked_in = Max(xact.last_checked_in, event->checked_in);
 		due = lappend(due, event);
 	}
+	if (id == NULL)
+		xact.checked = list_length(xact.deferred);
 	if (due == NIL)
 		return;
 	PushActiveSnapshot(GetTransactionSnapshot());
@@ -324,15 +333,22 @@ htable_run_deferred_key_checks(const char *id)
 	PopActiveSnapshot();
 }
 
+/* PostgreSQL expects no user's code at this point, so its own last steps are repeated after the checks. */
 void
-htable_keys_before_commit(void)
+htable_keys_before_commit(bool is_prepare)
 {
+	while (xact.checked < list_length(xact.deferred))
+	{
+		htable_run_deferred_key_checks(NULL);
+		do
+			AfterTriggerFireDeferred();
+		while (PreCommit_Portals(is_prepare));
+	}
 	if (unlikely(xact.queued != NIL))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("the statement trigger of a foreign key has not fired"),
 				 errhint("Enable or disable all triggers of a key alike.")));
-	htable_run_deferred_key_checks(NULL);
 }
 
 static List *
@@ -357,7 +373,10 @@ htable_forget_key_events(SubTransactionId since)
 	xact.deferred = without_events_since(xact.deferred, since);
 	while (xact.timings != NIL && ((Timing *) llast(xact.timings))->set_in >= since)
 		xact.timings = list_delete_last(xact.timings);
-	foreach(lc, xact.last_checked_in >= since ? xact.deferred : NIL)
+	if (xact.last_checked_in < since)
+		return;
+	xact.checked = 0;
+	foreach(lc, xact.deferred)
 	{
 		if (((Event *) lfirst(lc))->checked_in >= since)
 			((Event *) lfirst(lc))->checked_in = InvalidSubTransactionId;
@@ -427,9 +446,23 @@ make_event(const TriggerData *data, const HtableKeyTrigger *trigger, TupleTableS
 	if (kind == CASCADE_UPDATE)
 		htable_serialize_key_values(&values, data->tg_newslot, trigger->attnums);
 	event = MemoryContextAlloc(TopTransactionContext, sizeof(Event) + values.len);
-	*event = (Event) {data->tg_trigger->tgoid, kind, depth, GetCurrentSubTransactionId(),.len = values.len};
+	*event = (Event) {
+		trigger->types, data->tg_trigger->tgoid, kind, depth, GetCurrentSubTransactionId(),.len = values.len
+	};
 	memcpy(event->values, values.data, values.len);
 	return event;
+}
+
+/* An UPDATE that keeps the row key has taken a lock that does not conflict with FOR KEY SHARE. */
+static void
+lock_row_for_removal(Relation rel, TupleTableSlot *row)
+{
+	HtableMapping *table = htable_mapping_make(RelationGetRelid(rel));
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, rel->rd_rel->relowner));
+
+	slot_getallattrs(row);
+	(void) htable_rowlock_acquire(htable_rowlock_id(connection, table->table_name, htable_encode_slot_key(table, row)),
+								  HTABLE_LOCK_UPDATE);
 }
 
 static void
@@ -452,11 +485,13 @@ queue_row(const TriggerData *data, const HtableKeyTrigger *trigger, int depth)
 		return;
 	/* A single row would be written before the commit record, and could arrive after a failure has ended the locks. */
 	htable_commit_as_with_local_changes();
-	/* An UPDATE that keeps the row key does not conflict with FOR KEY SHARE. */
+	if (!refers && updates && trigger->refers_to_hbase)
+		lock_row_for_removal(rel, row);
 	if (!refers)
-		lock_key(trigger, htable_rowlock_limit_is_reached() || (updates && !update_changes(data, trigger->row_key)) ?
-				 REMOVES_UNLOCKED_ROW : REMOVES_LOCKED_ROW);
-	if ((kind == NEW_REFERENCE || kind == NO_ACTION) && is_deferred_now(trigger->key))
+		lock_key(trigger, htable_rowlock_limit_is_reached() ? REMOVES_UNLOCKED_ROW : REMOVES_LOCKED_ROW);
+	/* A check may run the owner's functions, which must not escape a restricted operation. */
+	if ((kind == NEW_REFERENCE || kind == NO_ACTION) && is_deferred_now(trigger->key) &&
+		!InSecurityRestrictedOperation())
 	{
 		event->row_may_be_gone = true;
 		append_for_transaction(&xact.deferred, event);

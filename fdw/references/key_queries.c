@@ -11,6 +11,7 @@
 #include "access/xact.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_trigger.h"
+#include "storage/bufmgr.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
@@ -96,7 +97,12 @@ load_trigger(Oid oid)
 	trigger->end = oid == key->from.trigger ? &key->from : &key->to;
 	trigger->storage = form->tgrelid;
 	foreach(lc, trigger->end->columns)
-		trigger->attnums = lappend_int(trigger->attnums, get_attnum(trigger->storage, strVal(lfirst(lc))));
+	{
+		AttrNumber	attnum = get_attnum(trigger->storage, strVal(lfirst(lc)));
+
+		trigger->attnums = lappend_int(trigger->attnums, attnum);
+		trigger->types = lappend_oid(trigger->types, getBaseType(get_atttype(trigger->storage, attnum)));
+	}
 	trigger->row_key = row_key_attnums(trigger->storage);
 	trigger->refers_to_hbase = htable_is_hbase_foreign_table(htable_key_storage(key->to.relid));
 	htable_at_reset(CurrentMemoryContext, free_plans, trigger);
@@ -258,10 +264,11 @@ begin_as_owner(Oid relid)
 	Caller		caller = {.guc_nest_level = NewGUCNestLevel()};
 
 	GetUserIdAndSecContext(&caller.role, &caller.security_context);
-	SetUserIdAndSecContext(GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid)),
+	SetUserIdAndSecContext(htable_key_owner(relid),
 						   caller.security_context | SECURITY_LOCAL_USERID_CHANGE | SECURITY_NOFORCE_RLS);
 	htable_override_setting("htable_fdw.as_of", "");
-	htable_override_setting("htable_fdw.write_mode", "options");
+	if (strcmp(GetConfigOption("htable_fdw.write_mode", false, false), "options") != 0)
+		htable_override_setting("htable_fdw.write_mode", "transaction");
 	return caller;
 }
 
@@ -299,11 +306,15 @@ prepare_query(HtableKeyTrigger *trigger, const HtableKeyEnd *target, HtableKeyQu
 	int			width = list_length(target->columns);
 	SPIPlanPtr	plan = nrows == 1 ? trigger->plans[query] : NULL;
 	Oid		   *types = palloc_array(Oid, nvalues);
+	const char *reason;
 
 	if (plan != NULL && SPI_plan_is_valid(plan))
 		return plan;
+	/* No event trigger watches the options that a table inherits from its server. */
+	if ((reason = htable_why_table_cannot_have_keys(target->relid)) != NULL)
+		htable_refuse_key(trigger->key->name, reason);
 	for (int i = 0; i < nvalues; i++)
-		types[i] = i < width ? column_of(trigger->end, i).type : types[i - width];
+		types[i] = list_nth_oid(trigger->types, i % width);
 	if ((plan = SPI_prepare(query_sql(target, query, nrows), nvalues, types)) == NULL)
 		elog(ERROR, "could not prepare a query of foreign key \"%s\"", trigger->key->name);
 	if (nrows == 1)
@@ -363,7 +374,7 @@ htable_run_key_query(HtableKeyTrigger *trigger, HtableKeyQuery query, const List
 
 /* Returns "Key (columns)=(values)", or only "Key" if the user may not read them. */
 static const char *
-describe_values(const HtableKeyEnd *end, const Datum *values)
+describe_values(const HtableKeyEnd *end, const List *types, const Datum *values)
 {
 	bool		may_read_all = pg_class_aclcheck(end->relid, GetUserId(), ACL_SELECT) == ACLCHECK_OK;
 	const char *names = "";
@@ -379,7 +390,7 @@ describe_values(const HtableKeyEnd *end, const Datum *values)
 		if (!may_read_all &&
 			pg_attribute_aclcheck(end->relid, get_attnum(end->relid, name), GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 			return "Key";
-		getTypeOutputInfo(column_of(end, i).type, &output, &(bool) {0});
+		getTypeOutputInfo(list_nth_oid(types, i), &output, &(bool) {0});
 		names = psprintf("%s%s%s", names, i > 0 ? ", " : "", name);
 		texts = psprintf("%s%s%s", texts, i > 0 ? ", " : "", OidOutputFunctionCall(output, values[i]));
 	}
@@ -387,12 +398,11 @@ describe_values(const HtableKeyEnd *end, const Datum *values)
 }
 
 static void
-raise_violation(const HtableForeignKey *key, const HtableKeyEnd *end, const Datum *values, bool restricts)
+raise_violation(const HtableForeignKey *key, const HtableKeyEnd *end, const char *shown, bool restricts)
 {
 	Relation	rel = table_open(key->from.relid, AccessShareLock);
 	const char *referring = RelationGetRelationName(rel);
 	const char *referenced = get_rel_name(key->to.relid);
-	const char *shown = describe_values(end, values);
 
 	if (end == &key->from)
 		ereport(ERROR,
@@ -416,7 +426,8 @@ htable_raise_key_violation(const HtableKeyTrigger *trigger, char *serialized, bo
 
 	for (int i = 0; i < list_length(trigger->attnums); i++)
 		values[i] = datumRestore(&serialized, &(bool) {0});
-	raise_violation(trigger->key, trigger->end, values, restricts && COMPAT_RESTRICT_HAS_OWN_ERROR);
+	raise_violation(trigger->key, trigger->end, describe_values(trigger->end, trigger->types, values),
+					restricts && COMPAT_RESTRICT_HAS_OWN_ERROR);
 }
 
 /* Leaves the query's first row in SPI_tuptable.  Row security must fail the query, and not hide a row. */
@@ -464,10 +475,15 @@ htable_validate_key(const HtableForeignKey *key)
 	SPI_connect();
 	while (finds_row(key, orphans_sql(key)))
 	{
+		List	   *types = NIL;
+
 		for (int i = 0; i < list_length(key->from.columns); i++)
+		{
 			values[i] = SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, i + 1, &(bool) {0});
+			types = lappend_oid(types, SPI_gettypeid(SPI_tuptable->tupdesc, i + 1));
+		}
 		if (htable_holds_lock(key->from.relid, ShareLock) && htable_holds_lock(key->to.relid, ShareLock))
-			raise_violation(key, &key->from, values, false);
+			raise_violation(key, &key->from, describe_values(&key->from, types, values), false);
 		LockRelationOid(key->from.relid, ShareLock);
 		LockRelationOid(key->to.relid, ShareLock);
 	}
@@ -486,4 +502,29 @@ htable_check_key_after_truncate(const HtableForeignKey *key)
 						   get_rel_name(key->from.relid), get_rel_name(key->to.relid)),
 				 errhint("Empty table \"%s\" first. CASCADE does not reach it.", get_rel_name(key->from.relid))));
 	SPI_finish();
+}
+
+/* PostgreSQL has emptied the statement's local tables by now, but fires their triggers only afterwards. */
+void
+htable_check_keys_within_truncate(const List *foreign_tables)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_keys_of_table(InvalidOid))
+	{
+		const HtableForeignKey *key = lfirst(lc);
+		Oid			referenced = htable_key_storage(key->to.relid);
+		bool		needs_check;
+		Relation	rel;
+
+		if (get_rel_relkind(referenced) != RELKIND_RELATION || !htable_holds_lock(referenced, AccessExclusiveLock))
+			continue;
+		rel = table_open(referenced, NoLock);
+		needs_check = RelationGetNumberOfBlocks(rel) == 0;
+		table_close(rel, NoLock);
+		for (int i = 0; i < list_length(foreign_tables); i++)
+			needs_check &= ((Relation) list_nth(foreign_tables, i))->rd_id != htable_key_storage(key->from.relid);
+		if (needs_check)
+			htable_check_key_after_truncate(key);
+	}
 }

@@ -42,15 +42,17 @@ why_declaration_has_no_keys(const HtableMapping *table)
 		options->raw)
 		return "does not show the current rows by their row keys";
 	if (options->row_ttl > 0 || options->on_bad_key != HTABLE_ON_BAD_ERROR ||
-		options->on_bad_value != HTABLE_ON_BAD_ERROR || options->partial_reads != HTABLE_PARTIAL_READS_ERROR ||
+		options->partial_reads != HTABLE_PARTIAL_READS_ERROR ||
 		(options->indexes != NULL && table->own_indexes == NIL))
-		return "may hide rows by row_ttl, on_bad_key, on_bad_value, partial_reads or an application's indexes";
+		return "may hide rows by row_ttl, on_bad_key, partial_reads or an application's indexes";
 	for (int i = 0; i < table->natts; i++)
 	{
 		if (table->columns[i] != NULL && table->columns[i]->kind != HTABLE_COLUMN_KEY &&
 			table->columns[i]->kind != HTABLE_COLUMN_CELL)
 			return psprintf("has the column \"%s\", which is neither a cell nor a part of the row key",
 							table->columns[i]->name);
+		if (table->columns[i] != NULL && table->columns[i]->on_bad != HTABLE_ON_BAD_ERROR)
+			return "may hide values by on_bad_value";
 	}
 	return NULL;
 }
@@ -217,8 +219,7 @@ htable_why_key_is_unsupported(const HtableForeignKey *key, const Constraint *con
 		return "MATCH FULL, PERIOD, NOT ENFORCED and a list of columns after SET NULL are not supported.";
 	if (key->on_delete == FKCONSTR_ACTION_SETDEFAULT || key->on_update == FKCONSTR_ACTION_SETDEFAULT)
 		return "The action SET DEFAULT is not supported.";
-	if (GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(key->from.relid)) !=
-		GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(key->to.relid)))
+	if (htable_key_owner(key->from.relid) != htable_key_owner(key->to.relid))
 		return "Its tables have different owners.";
 	for (int i = 0; i < list_length(key->from.columns); i++)
 	{

@@ -60,6 +60,12 @@ htable_key_storage(Oid relid)
 	return OidIsValid(partition) ? partition : relid;
 }
 
+Oid
+htable_key_owner(Oid relid)
+{
+	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+}
+
 char *
 htable_new_key_id(Oid age)
 {

@@ -41,8 +41,9 @@ typedef struct HtableForeignKey
 /* Returns the triggers' function, or InvalidOid if the installed version of the extension has none. */
 extern Oid	htable_key_function(void);
 
-/* Returns the table that stores the rows of a key's table. */
+/* Return the table that stores the rows of a key's table, and its owner. */
 extern Oid	htable_key_storage(Oid relid);
+extern Oid	htable_key_owner(Oid relid);
 
 /* Return a new ID that sorts as the OID does, and the ID in a trigger's name. */
 extern char *htable_new_key_id(Oid age);
@@ -84,6 +85,7 @@ typedef struct HtableKeyTrigger
 	const HtableKeyEnd *end;	/* &key->from or &key->to. */
 	Oid			storage;
 	List	   *attnums;		/* Of the end's columns in `storage`. */
+	List	   *types;			/* Their types, without domains.  Serialized values are read only as these. */
 	List	   *row_key;		/* The attnums of the row key, if `storage` is in HBase. */
 	bool		refers_to_hbase;
 	SPIPlanPtr	plans[HTABLE_KEY_QUERIES];	/* For the values of one row. */
@@ -106,6 +108,9 @@ extern void htable_raise_key_violation(const HtableKeyTrigger *trigger, char *va
 extern void htable_validate_key(const HtableForeignKey *key);
 extern void htable_check_key_after_truncate(const HtableForeignKey *key);
 
+/* Raises that error before these Relations are truncated, which cannot be undone. */
+extern void htable_check_keys_within_truncate(const List *foreign_tables);
+
 /* ---- key_events.c ---- */
 
 /* SET CONSTRAINTS for one key, or with NULL for all. */
@@ -114,7 +119,7 @@ extern void htable_set_key_deferred(const char *id, bool is_deferred);
 /* Runs the deferred checks of one key, or with NULL of all. */
 extern void htable_run_deferred_key_checks(const char *id);
 
-extern void htable_keys_before_commit(void);
+extern void htable_keys_before_commit(bool is_prepare);
 
 /* Forgets what an aborted subtransaction has done, or with InvalidSubTransactionId the ended transaction. */
 extern void htable_forget_key_events(SubTransactionId since);

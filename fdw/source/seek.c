@@ -464,7 +464,7 @@ way_to_count_rejections(const SeekStage *seek)
 		TEST_ROWS_HERE : READ_IN_SLICES;
 }
 
-/* Rejections count only if the stage can turn to a forward scan, and if the statement's budget easily allows it. */
+/* Rejections count only if the stage can turn to a forward scan, and if the statement's budget allows it. */
 static void
 begin_counting_rejections(SeekStage *seek, const List *planned)
 {
@@ -472,7 +472,7 @@ begin_counting_rejections(SeekStage *seek, const List *planned)
 	HtableCharge charge = htable_budget();
 	bool		counts = seek->reversed && seek->group_parts > 0 &&
 		!boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED)) &&
-		(charge == NULL || rows < charge(0) / 2);
+		(charge == NULL || rows <= charge(0));
 
 	seek->counting = counts ? way_to_count_rejections(seek) : NOTHING_IS_HIDDEN;
 	seek->rejections_left = counts ? MAX_SHARE_OF_REJECTED_ROWS * rows + HTABLE_READ_COST_IN_ROWS : PG_INT64_MAX / 2;

@@ -75,12 +75,13 @@ htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 	ListCell   *lc;
 
 	htable_session_own(connection);
+	foreach(lc, rels)
+		htable_keys_before_truncate(connection, lfirst(lc));
 	foreach(lc, names)
 	{
 		htable_pending_refuse(serverid, strVal(lfirst(lc)), "truncate");
 		htable_moved_back_refuse(strVal(lfirst(lc)), false, "truncate");
 		htable_index_refuse_bypass(connection, strVal(lfirst(lc)), "TRUNCATE would leave its entries.");
-		htable_keys_before_removal(connection, strVal(lfirst(lc)), NULL);
 		htable_table_lock(strVal(lfirst(lc)), false);
 	}
 	foreach(lc, names)

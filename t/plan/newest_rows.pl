@@ -58,6 +58,12 @@ for my $table (sort keys %tables)
 }
 $db->do(q{ALTER FOREIGN TABLE expiring OPTIONS (SET row_ttl '3600')});
 cmp_ok(examined('SELECT max(at) FROM expiring'), '>', 0.9 * ROWS, '... scans forward past expired rows');
-$db->do('SET htable_fdw.examined_rows_limit = ' . 0.75 * ROWS);
-is(outcome($db, q{SELECT max(at) FROM plain WHERE kind = 'old'}), 5999, 'no scan begins that would exceed the budget');
+$db->do('UPDATE plain SET note = at / 4 WHERE at / 4 IN (100, 2500)');
+for ([ 0.75, 2500, 'no scan begins that would exceed the budget' ],
+	[ 1.1, 100, 'seeks keep a budget that a scan keeps' ])
+{
+	my ($share, $note, $name) = @$_;
+	$db->do('SET htable_fdw.examined_rows_limit = ' . $share * ROWS);
+	is(outcome($db, "SELECT max(at) FROM plain WHERE note = '$note'"), 4 * $note + 3, $name);
+}
 done_testing();

@@ -2,10 +2,11 @@
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest;
+use HTableTest qw(wait_for);
 use HTableUtils qw(outcome state_of);
 use Test::More;
 
@@ -67,6 +68,18 @@ for ([ $refer, $remove ], [ 'INSERT INTO link SELECT id FROM entry', $remove ], 
 }
 is(beside($refer, $_), '', "a new reference does not delay $_")
 	for $refer, q{UPDATE entry SET note = 'x' WHERE id = 20000}, 'DELETE FROM entry WHERE id = 19999';
+is(beside('INSERT INTO link (code) VALUES (5)', 'UPDATE entry SET code = NULL WHERE id = 6'), '',
+	'... nor the change of another unique value');
+for ([ 'READ COMMITTED', 7, '' ], [ 'READ COMMITTED', 8, ', (5)' ], [ 'REPEATABLE READ', 9, '' ])
+{
+	my ($level, $id, $more) = @$_;
+	$db->do("BEGIN; UPDATE entry SET code = -id WHERE id = $id");
+	$other->do("SET TRANSACTION ISOLATION LEVEL $level; INSERT INTO link (code) VALUES ($id)$more",
+		{ pg_async => PG_ASYNC });
+	wait_for(60, sub { outcome($db, "SELECT pg_blocking_pids($other->{pg_pid}) <> '{}'") });
+	$db->do('COMMIT');
+	is(eval { $other->pg_result } // $other->state, 23503, "a reference that has waited finds value $id gone");
+}
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);
 is(state_of($db, $remove), 23503, 'a referring row counts although the snapshot lacks it');

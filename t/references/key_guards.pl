@@ -12,7 +12,7 @@ use Test::More;
 my $t = HTableTest->begin('key_guards');
 my $db = $t->connect;
 my ($owner, $user) = map {"key_guards_$_"} qw(owner user);
-my $hbase = $t->table($$);
+my ($hbase, $log) = map { $t->table("$_$$") } qw(entry log);
 $db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; GRANT CREATE ON SCHEMA public TO $_") for $owner, $user;
 $db->do(<<"SQL");
 CREATE USER MAPPING IF NOT EXISTS FOR $owner SERVER hbase;
@@ -103,10 +103,19 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 	[ "CREATE TABLE IF NOT EXISTS file (entry int REFERENCES entry); $keys", 2 ],
 	[ 'ALTER TABLE file DISABLE TRIGGER ALL', 42501 ], [ qq{ALTER TRIGGER "${id}_end" ON file RENAME TO x}, 42939 ],
 	[ "RESET ROLE; ALTER TABLE file DISABLE TRIGGER ALL; $orphan", 1 ],
+	[ "RESET ROLE; SET session_replication_role = replica; $orphan;
+		ALTER TABLE file VALIDATE CONSTRAINT file_entry_fkey", 23503 ],
 	[ "DELETE FROM entry; TRUNCATE feed; $keys", 2 ];
 $db->do(q{ALTER FOREIGN TABLE entry OPTIONS (truncatable 'true')});
 like(messages_of($db, $_), qr/cannot bypass the foreign keys/, $_)
-	for 'TRUNCATE entry', "SELECT htable_alter_family('hbase', '$hbase', 'alter', 'd', '{\"TTL\": 5}')";
+	for 'TRUNCATE entry', 'DROP TABLE file; TRUNCATE entry',
+	'DROP TABLE file, feed CASCADE; SET htable_fdw.write_mode = through; DELETE FROM entry',
+	"SELECT htable_alter_family('hbase', '$hbase', 'alter', 'd', '{\"TTL\": 5}')";
+$db->do("SELECT htable_create_table('hbase', '$log', '[\"d\"]'); CREATE FOREIGN TABLE log (id int, n int)"
+	. " SERVER hbase OPTIONS (table_name '$log', key 'id', family 'd', truncatable 'true');"
+	. ' INSERT INTO log VALUES (1, 1)');
+is(tried('TRUNCATE log, feed') . ' ' . outcome($db, 'TABLE log'), '0A000 1,1', 'a refused TRUNCATE empties nothing');
+is(tried('ALTER TABLE file ADD FOREIGN KEY (entry) REFERENCES log'), 42809, 'a shared table has no keys');
 is(tried('CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)', $t->connect), '0A000',
 	'another owner is refused');
 is(tried("SET ROLE $owner; $_", $t->connect), 23503, "without preloading: $_")
@@ -135,6 +144,31 @@ is(tried("SET ROLE $user; CREATE TABLE x (id int); $_->[0]; INSERT INTO x VALUES
 	[ qq{CREATE OR REPLACE TRIGGER "${id}_from" $attach} =~ s/ON x/ON file/r =~ s/NEW.id/NEW.entry/r, 42501 ],
 	map { [ $_, 42501 ] } 'ALTER TABLE x ADD FOREIGN KEY (id) REFERENCES entry',
 	'ALTER TABLE file DROP CONSTRAINT file_entry_fkey', 'ALTER TABLE file RENAME CONSTRAINT file_entry_fkey TO k';
+
+# Returns SQL for a handmade deferred key between these columns of the tables x and y.
+sub handmade
+{
+	my ($column) = @_;
+	return join ';', map { 'CREATE OR REPLACE TRIGGER "RI_htable_' . '0' x 24 . qq{_$_->[0]" AFTER INSERT ON $_->[1]
+		FOR EACH ROW WHEN (NEW.$column IS NOT NULL) EXECUTE FUNCTION htable_check_foreign_key(1, k, a, a, t, t, t)} }
+		[qw(from x)], [qw(to y)];
+}
+
+my $pair = 'CREATE TABLE x (id int8, t text); CREATE TABLE y AS SELECT 1::int8 AS id, text $$a$$ AS t;';
+is(state_of($db, $pair . handmade('id') . '; INSERT INTO x VALUES (1);' . handmade('t')), 55006,
+	'a queued value is not read as another type');
+is(tried("$pair RESET ROLE; ALTER TABLE y OWNER TO $user;" . handmade('id')), '0A000',
+	"a restore does not pair a key with a stranger's table");
+is(state_of($db, $pair . handmade('id') . <<'SQL'), 23505, "a deferred check's code obeys deferred constraints");
+; CREATE TABLE z (n int UNIQUE INITIALLY DEFERRED);
+CREATE FUNCTION act() RETURNS int LANGUAGE sql AS 'INSERT INTO z VALUES (1), (1) RETURNING 1';
+CREATE FUNCTION hook() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN act(); END';
+CREATE STATISTICS s ON (id + hook()) FROM y; INSERT INTO x VALUES (1)
+SQL
+is(tried(<<"SQL"), 23503, 'a restricted operation defers no check');
+ALTER TABLE file ALTER CONSTRAINT file_entry_fkey INITIALLY DEFERRED;
+CREATE FUNCTION act() RETURNS int BEGIN ATOMIC $orphan RETURNING 1; END; CREATE MATERIALIZED VIEW m AS SELECT act()
+SQL
 
 # ---- dumps ----
 

@@ -28,6 +28,8 @@ sub both
 	my ($found, $expected) = map { outcome($_, $sql) =~ s/SQLSTATE 23001/SQLSTATE 23503/r } $db, $twin;
 	# For a missing constraint, a foreign table has always given this SQLSTATE.
 	$found =~ s/42809/42704/ if $sql =~ /ALTER CONSTRAINT/;
+	# HBase finds a duplicate of a changed key only when the statement ends, after the checks of foreign keys.
+	$found =~ s/23503/23505/ if $sql =~ /^UPDATE/ && $expected =~ /23505/;
 	push @log, $sql;
 	$seen{ $expected =~ /^SQLSTATE (.*)/ ? $1 : $sql =~ s/ .*//sr }++;
 	return $found !~ /^SQLSTATE/ if $found eq $expected;
@@ -72,8 +74,26 @@ sub ddl
 		"$alter DROP b; $alter ADD b int", "COMMENT ON CONSTRAINT $table$column ON $table IS 'it''s a key'");
 }
 
+# Keys in HBase fire after PostgreSQL's own, so the twin adds its keys again in that order.
+sub align_twin
+{
+	my $names = $db->selectcol_arrayref(q{SELECT coalesce(conname, split_part(encode(tgargs, 'escape'), '\000', 2))
+		FROM pg_trigger LEFT JOIN pg_constraint c ON c.oid = tgconstraint
+		WHERE tgrelid::regclass::text ~ '^t.$' AND tgtype & 5 = 5 ORDER BY tgname});
+	for my $name (@$names)
+	{
+		my ($table, $definition, $comment) = $twin->selectrow_array('SELECT conrelid::regclass,'
+			. ' pg_get_constraintdef(oid), quote_nullable(obj_description(oid)) FROM pg_constraint'
+			. " WHERE connamespace = 'twin'::regnamespace AND conname = '$name'");
+		$twin->do("ALTER TABLE $table DROP CONSTRAINT $name, ADD CONSTRAINT $name $definition;"
+			. " COMMENT ON CONSTRAINT $name ON $table IS $comment");
+	}
+	return;
+}
+
 sub transaction
 {
+	align_twin();
 	both('BEGIN ISOLATION LEVEL ' . pick('READ COMMITTED', 'REPEATABLE READ'));
 	for my $sql (chance(0.3) ? ddl() : (), map { chance(0.85) ? dml() : 'SET CONSTRAINTS '
 		. pick('ALL', pick(@tables) . 'a') . pick(' DEFERRED', ' IMMEDIATE') } 0 .. rand 6)
