@@ -64,7 +64,9 @@ split_sampled_keys_at_delimiter(const HtableEvidence *keys, uint8 delimiter, Hta
 static char *
 propose_composite_key_columns(const HtableEvidence *keys, const char *collate)
 {
-	for (int d = 0; d < lengthof(delimiters) && keys->class.type == RC_VALUE_UNKNOWN; d++)
+	bool		is_one_value = keys->class.type != RC_VALUE_UNKNOWN || keys->declined.type != RC_VALUE_UNKNOWN;
+
+	for (int d = 0; d < lengthof(delimiters) && !is_one_value; d++)
 	{
 		HtableEvidence parts[MAX_PROPOSED_KEY_PARTS] = {{0}};
 		int			n = split_sampled_keys_at_delimiter(keys, delimiters[d], parts);

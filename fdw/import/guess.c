@@ -8,10 +8,14 @@
 #include "import.h"
 #include "sample.h"
 
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "port/pg_bitutils.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+
+/* An example fits one line of a notice. */
+#define MAX_EXAMPLE_BYTES	64
 
 /* One value proves little. */
 #define ENOUGH_VALUES	2
@@ -207,6 +211,19 @@ is_zero(rc_bytes value)
 	return value.len == 0 || (value.data[0] == 0 && memcmp(value.data, value.data + 1, value.len - 1) == 0);
 }
 
+/* Returns the quoted beginning of UTF-8 text, with its control characters escaped. */
+static char *
+show_text(rc_bytes value)
+{
+	const char *data = (const char *) value.data;
+	int			len = pg_encoding_mbcliplen(PG_UTF8, data, (int) value.len, MAX_EXAMPLE_BYTES);
+	const char *text = "";
+
+	for (int i = 0; i < len; i++)
+		text = psprintf(value.data[i] < ' ' || data[i] == 0x7f ? "%s\\x%02x" : "%s%c", text, data[i]);
+	return psprintf("\"%s%s\"", htable_host_text(text), len < value.len ? "..." : "");
+}
+
 char *
 htable_evidence_example(const HtableEvidence *evidence)
 {
@@ -221,6 +238,8 @@ htable_evidence_example(const HtableEvidence *evidence)
 	for (int64 i = 0; i < evidence->values && (is_null(evidence, value) || is_zero(value)); i++)
 		if (!is_null(evidence, evidence->seen[i]))
 			value = evidence->seen[i];
+	if (evidence->text && class->type == RC_VALUE_UNKNOWN)
+		return show_text(value);
 	if (class->type == RC_VALUE_UNKNOWN || class->form != RC_FORM_BINARY)
 		return psprintf("\"%s\"", htable_show_bytes((const char *) value.data, value.len));
 	codec = htable_codec_make(&options, DatumGetObjectId(DirectFunctionCall1(regtypein, CStringGetDatum(rc_class_sql_type(class)))), -1, "");

@@ -168,6 +168,7 @@ import_sampled(HtableImport *import, const char *stored_name)
 		htable_report_detected(declaration, htable_import_create(import, name, command));
 	else
 		htable_import_add(import, name, command);
+	import->has_bytea |= strstr(command, " bytea OPTIONS") != NULL && import->options->shape != HTABLE_SHAPE_CELLS;
 }
 
 /* ---- whose tables they are ---- */
@@ -433,6 +434,10 @@ htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid serverid)
 	htable_session_release_owned(import->connection);
 	htable_import_report_unmatched(stmt, import->offered);
 	report_c_collation(import);
+	if (import->has_bytea && htable_option_given(stmt->options, "types") == NULL)
+		ereport(NOTICE,
+				(errmsg("some values are not text, and were imported as bytea"),
+				 errhint("The import option types 'detect' recognizes numbers, times and other types.")));
 	if (import->names != NIL)
 		ereport(NOTICE, (errmsg("run ANALYZE on the imported tables, since autovacuum skips foreign tables")));
 	return import->commands;

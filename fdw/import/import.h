@@ -21,6 +21,7 @@ typedef struct HtableImport
 	List	   *commands;		/* CREATE FOREIGN TABLE commands to return to PostgreSQL */
 	List	   *names;			/* names of the foreign tables imported so far */
 	List	   *offered;		/* all table names that LIMIT TO and EXCEPT were compared with */
+	bool		has_bytea;		/* some sampled column has been declared as bytea */
 	bool		has_c_collation;	/* some column has been declared with HTABLE_COLLATE_C */
 } HtableImport;
 

@@ -87,6 +87,12 @@ my ($parts) = $notice =~ /in its place:(.*NOT NULL)/s;
 said("CREATE FOREIGN TABLE parts ($parts, quantity int) SERVER hbase OPTIONS (table_name '$typed', family 'cf')");
 is(value(q{SELECT quantity FROM parts WHERE key1 = 'u7' AND key2 = date '2024-01-08'}), 7,
 	'the proposed key parts work');
+my $logins = $t->table('logins');
+$t->htool("create\t$logins\tcf",
+	map { cell($logins, sprintf('%08x-12ab-4cde-8f01-23456789abcd', $_ * 9973), 'cf:city', "\xC3\x89vora") } 1 .. 60);
+$notice = imported($logins, "types 'detect'");
+like($notice, qr/^city text: "[^[:ascii:]]+vora"/m, 'text is shown as text');
+unlike($notice, qr/terminator/, 'a UUID is not split');
 said("ALTER FOREIGN TABLE $typed RENAME TO detected");
 imported($typed, "types 'guess'");
 $t->htool(cell($typed, 'u1#20240108', 'cf:quantity', '02134'));

@@ -91,6 +91,16 @@ $pg->run(recipe('htable_mirror_end'));
 equals_hbase('person_here', 'the former mirror equals the source');
 is($pg->refusal(q{INSERT INTO person_here VALUES ('new', 1, 1)}), 'no error', '... and takes writes');
 
+$pg->run(q{SELECT htable_mirror('person', 'second')});
+my $session = $pg->session;
+$session->do('BEGIN; LOCK second');
+$t->htool(put($table{person}, 'bad', 'd', 'n', 'no number'));
+eventually(sub { $pg->value('SELECT count(*) FROM htable_mirror_queue') });
+my $end = q{SELECT htable_mirror_end('second')};
+like(HTableTest::messages_of($session, "$end; ROLLBACK"), qr/waiting changes/, 'ending a mirror warns of changes');
+eventually(sub { $pg->value('SELECT count(*) FROM htable_mirror_errors') });
+like(HTableTest::messages_of($session, $end), qr/ends with failed rows/, '... and of failed rows');
+
 # ---- what htable_move_back leaves ----
 
 $t->htool((map { put($table{left}, "k$_", 'd', 'name', 'n') } 1 .. 5),

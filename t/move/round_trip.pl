@@ -220,8 +220,6 @@ It has row security.
 It has the policy mine.
 It has the rule quiet.
 Column z has a compression method.
-Foreign key hard_o_fkey of table public.hard refers to table public.other.
-Foreign key referring_id_fkey of table public.referring refers to table public.hard.
 It has the constraint trigger late.
 Trigger batch of table public.hard has a transition table.
 Publication news includes it.

@@ -6,6 +6,8 @@
 #
 # manual/PAGE.sql creates the objects that the page assumes.  Its part after "-- before: TEXT" runs before the block
 # with that text, and that after "-- at the end" last.  A result column named "holds" must have one true value.
+#
+# Two more sessions follow several pages in a reader's order.
 use strict;
 use warnings;
 
@@ -39,8 +41,9 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
 my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
+	import => ['visit'],
 	queries => ['sale'], tables => [qw(visitor reading point trace)], transactions => [qw(counter person stock)]);
-my %CREATES = (README => ['book'], clients => ['novel'], indexes => ['member'],
+my %CREATES = (README => ['book'], clients => ['novel'], indexes => ['member'], 'foreign-keys' => [qw(feed entry)],
 	loading => ['reading'], migrations => [qw(orders iot:reading event_2025_12 event_2026_12)],
 	transactions => ['account'], functions => [qw(customer invoice crm:contact)]);
 
@@ -149,7 +152,7 @@ sub prepare
 {
 	my ($name, @steps) = @_;
 	$pg->run('DROP EXTENSION IF EXISTS htable_fdw CASCADE', 'DROP SCHEMA public CASCADE', 'CREATE SCHEMA public',
-		'GRANT USAGE ON SCHEMA public TO PUBLIC');
+		'GRANT USAGE ON SCHEMA public TO PUBLIC', 'ALTER DATABASE app RESET htable_fdw.examined_rows_limit');
 	eventually(sub { !$pg->has_peer }) or die "the peer of a mirror stays\n";
 	$t->htool((map { "drop\t$_" } @{ $CREATES{$name} // [] }), map { "create\t$_\td" } @{ $EXPECTS{$name} // [] });
 	return if grep { $_->{sql} =~ /^ *CREATE EXTENSION .*htable_fdw/m } @steps;
@@ -165,6 +168,19 @@ sub check_page
 	my ($page) = @_;
 	my $name = $page =~ s{.*/|\.md$}{}gr;
 	my @steps = steps_of($name, blocks_of($page)) or return;
+	return check_session($page, $name, @steps);
+}
+
+# Returns a page's blocks without its fixtures, for the README's table.
+sub as_read
+{
+	my ($page) = @_;
+	return map { +{ %$_, sql => adapt('', $_->{sql}) =~ s/\bperson/people/gr } } blocks_of($page);
+}
+
+sub check_session
+{
+	my ($page, $name, @steps) = @_;
 	prepare($name, @steps);
 	# Append a semicolon to each code block, so that psql also runs a last statement that has none.
 	write_file("$files/script", "\\cd '$fixtures'\n", map { "$_->{sql};\n\\echo END OF BLOCK\n" } @steps);
@@ -177,6 +193,8 @@ sub check_page
 		my $output = tidy(shift(@outputs) // '');
 		# htable_check_table tells what an older release lacks.
 		$output =~ s/^NOTICE: .* before HBase 2\..*\nDETAIL: .*\n//mg if release_is_before('2.4.4');
+		# Unlike a reader, the test does not pause before it ends a mirror.
+		$output =~ s/^.*WARNING: +mirror .* ends with waiting changes$//m;
 		if (defined $step->{shown}) { is($output, tidy($step->{shown}), "$step->{place} gives the output shown") }
 		else
 		{
@@ -195,6 +213,14 @@ make_files();
 run_htool('people', "$root/examples/data", 'people');
 # "shop" stands in for a schema of Phoenix, whose catalog belongs to sql/import_phoenix.
 $t->htool("namespace\tshop", "namespace\tiot", "drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
+check_session('the container images', 'README', grep { $_->{sql} !~ /people/ } as_read('README.md'));
+check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md docs/guide/existing.md)),
+	{ place => 'a first write', sql => q{INSERT INTO people (id, nama) VALUES ('q1', 'Ana');
+		BEGIN; DELETE FROM people WHERE id = 'q1'; ROLLBACK} },
+	as_read('docs/guide/leaving.md'),
+	{ place => 'both copies', sql => q{SELECT count(*) = 4001 AS holds FROM people_copy JOIN people_here USING (id);
+		DROP OWNED BY analyst; DROP ROLE analyst} });
+run_htool('people', "$root/examples/data", 'people');
 check_page($_) for sort @pages;
 
 $pg->finish;

@@ -64,10 +64,12 @@ sub uncached_row
 sub large_transactions
 {
 	my ($writes) = @_;
-	my ($safe, $exclusive) = map { min(@$_) . ' to ' . max(@$_) }
-		map { [ cells($writes, "$_ with the endpoint") ] } qw(transaction exclusive);
-	return "Large transactions take $safe times as long as our own plain Puts, which do not check for conflicts"
-		. " ($exclusive times on exclusive tables).\n";
+	my ($plain, $with_endpoint, $exclusive) = map { min(@$_) . ' to ' . max(@$_) }
+		map { [ map { cells($writes, $_) } @$_ ] }
+		['transaction'], ['transaction with the endpoint'], [ 'exclusive', 'exclusive with the endpoint' ];
+	return "Large transactions take $plain times as long as upserts in mode `through`, which do not check for"
+		. " conflicts; $with_endpoint times with HBase's [multi-row endpoint]"
+		. "(docs/guide/transactions.md#atomic-commit-within-a-region); and $exclusive times on exclusive tables.\n";
 }
 
 # Returns the README with the figures of $report (latest.json, decoded), and of the texts of cold.md and writes.md.

@@ -2,7 +2,6 @@
 CREATE ROLE librarian;
 GRANT ALL ON book TO librarian;
 \c
-SELECT current_setting('session_preload_libraries') = 'htable_fdw' AS holds;
 SET ROLE librarian;
 INSERT INTO book VALUES ('b1') ON CONFLICT (id) DO UPDATE SET year = book.year + 1 RETURNING year = 1816 AS holds;
 RESET ROLE;

@@ -1,5 +1,11 @@
+-- before: AS running
+SELECT current_setting('htable_fdw.read_only')::bool AS holds;
+CREATE ROLE colleague LOGIN IN ROLE analyst;
+\c - colleague
+SELECT current_setting('htable_fdw.examined_rows_limit') = '1000000' AS holds FROM people LIMIT 1;
+\c - postgres
+
 -- at the end
-ALTER DATABASE app RESET htable_fdw.read_only;
 DROP OWNED BY analyst;
-DROP ROLE analyst;
+DROP ROLE analyst, colleague;
 SELECT sum(rows_examined) >= 4000 AS holds FROM htable_stat_servers;

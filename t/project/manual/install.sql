@@ -1,0 +1,4 @@
+-- at the end
+\c
+SELECT htable_fdw_version() IS NOT NULL AS holds;
+ALTER DATABASE app RESET search_path;
