@@ -95,9 +95,10 @@ $pg->run(q{SELECT htable_mirror('person', 'second')});
 my $session = $pg->session;
 $session->do('BEGIN; LOCK second');
 $t->htool(put($table{person}, 'bad', 'd', 'n', 'no number'));
-eventually(sub { $pg->value('SELECT count(*) FROM htable_mirror_queue') });
 my $end = q{SELECT htable_mirror_end('second')};
-like(HTableTest::messages_of($session, "$end; ROLLBACK"), qr/waiting changes/, 'ending a mirror warns of changes');
+ok(eventually(sub { HTableTest::messages_of($session, "SAVEPOINT s; $end; ROLLBACK TO s") =~ /waiting changes/ }),
+	'ending a mirror warns of waiting changes');
+$session->do('ROLLBACK');
 eventually(sub { $pg->value('SELECT count(*) FROM htable_mirror_errors') });
 like(HTableTest::messages_of($session, $end), qr/ends with failed rows/, '... and of failed rows');
 
