@@ -33,7 +33,7 @@ static const PlannerInfo *examined_root = NULL;
 /* ---- the statement ---- */
 
 static bool
-query_has_htable(const Query *query)
+query_has_htable(const Query *query, bool is_exact)
 {
 	ListCell   *lc;
 	ListCell   *table;
@@ -42,10 +42,13 @@ query_has_htable(const Query *query)
 	{
 		const RangeTblEntry *entry = lfirst(lc);
 
-		if (entry->rtekind == RTE_SUBQUERY && query_has_htable(entry->subquery))
+		if (entry->rtekind == RTE_SUBQUERY && query_has_htable(entry->subquery, is_exact))
 			return true;
-		foreach(table, entry->rtekind != RTE_RELATION ? NIL :
-				entry->inh ? find_all_inheritors(entry->relid, NoLock, NULL) : list_make1_oid(entry->relid))
+		if (entry->rtekind != RTE_RELATION || (entry->relkind != RELKIND_FOREIGN_TABLE && !entry->inh))
+			continue;
+		if (!is_exact)
+			return true;
+		foreach(table, entry->inh ? find_all_inheritors(entry->relid, NoLock, NULL) : list_make1_oid(entry->relid))
 		{
 			if (htable_has_relation(lfirst_oid(table)))
 				return true;
@@ -60,9 +63,12 @@ forget_examined_root(void *arg)
 	examined_root = NULL;
 }
 
-/* Does this query level, an outer one or a subplan name a foreign table of htable_fdw, or a parent of one? */
+/*
+ * Does this query level, an outer one or a subplan name a foreign table of htable_fdw, or a parent of one?  Without
+ * `is_exact` no catalog is read, and any foreign table or parent counts.
+ */
 static bool
-statement_has_htable(const PlannerInfo *root)
+statement_has_htable(const PlannerInfo *root, bool is_exact)
 {
 	static bool found;
 	ListCell   *lc;
@@ -73,9 +79,11 @@ statement_has_htable(const PlannerInfo *root)
 	examined_root = NULL;
 	found = false;
 	for (const PlannerInfo *level = root; level != NULL && !found; level = level->parent_root)
-		found = query_has_htable(level->parse);
+		found = query_has_htable(level->parse, is_exact);
 	foreach(lc, root->glob->subroots)
-		found = found || query_has_htable(lfirst_node(PlannerInfo, lc)->parse);
+		found = found || query_has_htable(lfirst_node(PlannerInfo, lc)->parse, is_exact);
+	if (found && !is_exact)
+		return true;
 	htable_at_reset(root->planner_cxt, forget_examined_root, NULL);
 	examined_root = root;
 	return found;
@@ -277,7 +285,8 @@ htable_add_local_index_paths(PlannerInfo *root, RelOptInfo *rel, const RangeTblE
 	ListCell   *lc;
 
 	if (!htable_enable_local_index || table->inh || table->tablesample != NULL ||
-		(root->simple_rel_array_size <= 2 && root->parent_root == NULL && root->glob->subroots == NIL))
+		(root->simple_rel_array_size <= 2 && root->parent_root == NULL && root->glob->subroots == NIL) ||
+		!statement_has_htable(root, false))
 		return;
 	foreach(lc, rel->indexlist)
 	{
@@ -290,7 +299,8 @@ htable_add_local_index_paths(PlannerInfo *root, RelOptInfo *rel, const RangeTblE
 		lfirst(list_nth_cell(copies, foreach_current_index(lc))) = copy;
 	}
 	/* WHERE CURRENT OF needs its TID scan. */
-	if (copies == NIL || IS_DUMMY_REL(rel) || IsA(linitial(rel->pathlist), TidPath) || !statement_has_htable(root))
+	if (copies == NIL || IS_DUMMY_REL(rel) || IsA(linitial(rel->pathlist), TidPath) ||
+		!statement_has_htable(root, true))
 		return;
 	foreach(lc, paths_of_indexes(root, rel, copies))
 	{

@@ -65,7 +65,8 @@ sub race
 	my @pids = map { $workers->start("writer$_", \&transaction) } 1 .. 6;
 	for my $step (1 .. @failures + 1)
 	{
-		eventually(sub { $workers->logged('ended committed') >= $count * $step / (@failures + 1) }, 900)
+		my $due = $count * $step / (@failures + 1);
+		eventually(sub { (grep { $_ eq 'committed' } $workers->logged('ended')) >= $due }, 900)
 			or die "the writers are stuck\n";
 		$failures[ $step - 1 ]->() if $step <= @failures;
 	}
