@@ -133,7 +133,7 @@ tables_with_keys(HtableConnection *connection, const char *table_name, Oid excep
 		if (table->relid != except && strcmp(table->table_name, table_name) == 0 &&
 			has_keys(table->relid, only_referenced) &&
 			htable_compare_cluster(htable_cluster_of(connection, table_name), table->serverid) != HTABLE_OTHER_CLUSTER)
-			found = lappend_oid(found, table->relid);
+			found = list_append_unique_oid(found, table->relid);
 	}
 	return found;
 }

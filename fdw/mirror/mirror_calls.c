@@ -277,11 +277,12 @@ warn_if_incomplete(const HtableMirror *mirror)
 {
 	bool		has_failed_rows = htable_failed_rows_count(mirror->local) > 0;
 
-	if (has_failed_rows || mirror->error != NULL || htable_queue_unapplied_totals(mirror, 1).entries > 0 ||
+	if (has_failed_rows || strcmp(htable_mirror_state(mirror), "following") != 0 ||
+		htable_outbox_has_keys_of(mirror->table_name) || htable_queue_unapplied_totals(mirror, 1).entries > 0 ||
 		htable_private_list_count(mirror->local, HTABLE_LIST_POSTPONED, 1).entries > 0)
 		ereport(WARNING,
-				(errmsg("mirror \"%s\" ends with %s", get_rel_name(mirror->local),
-						has_failed_rows ? "failed rows" : "waiting changes"),
+				(errmsg("mirror \"%s\" %s", get_rel_name(mirror->local),
+						has_failed_rows ? "ends with failed rows" : "may end with waiting changes"),
 				 errhint("If you need a complete copy, call htable_mirror() again.")));
 }
 

@@ -21,6 +21,8 @@
 #include "commands/dbcommands.h"
 #include "common/hashfn.h"
 #include "fdw/apply/sender.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/snapmgr.h"
 
 #define OUTBOX_TABLE	"htable_mirror_outbox"
@@ -324,4 +326,22 @@ htable_outbox_scan_and_queue(HtableOutboxScan *pass)
 	systable_endscan(scan);
 	UnregisterSnapshot(snapshot);
 	table_close(table, NoLock);
+}
+
+bool
+htable_outbox_has_keys_of(const char *table_name)
+{
+	Relation	table = htable_open_extension_table(OUTBOX_TABLE, OUTBOX_COLUMNS, AccessShareLock);
+	ScanKeyData name;
+	SysScanDesc scan;
+	bool		is_found;
+
+	if (table == NULL)
+		return false;
+	ScanKeyInit(&name, 1, BTEqualStrategyNumber, F_BYTEAEQ, CStringGetTextDatum(table_name));
+	scan = systable_beginscan(table, InvalidOid, false, SnapshotSelf, 1, &name);
+	is_found = systable_getnext(scan) != NULL;
+	systable_endscan(scan);
+	table_close(table, NoLock);
+	return is_found;
 }

@@ -8,10 +8,12 @@
  * logical decoding.
  */
 #include "mirror_rows.h"
+#include "fdw/index/maintain.h"
 
 #include "access/genam.h"
 #include "access/relation.h"
 #include "access/sysattr.h"
+#include "catalog/pg_trigger.h"
 #include "optimizer/optimizer.h"
 #include "utils/datum.h"
 #include "utils/hsearch.h"
@@ -68,6 +70,14 @@ collect_trigger_restrictions(Relation part, SwapConstraints *rules)
 
 		rules->cannot_reinsert |= is_referred_to || !trigger->tgisinternal;
 		rules->has_references |= is_referred_to && trigger->tgconstrindid != htable_mirror_primary_key(part);
+		if (htable_is_key_trigger(trigger->tgname) && TRIGGER_FOR_DELETE(trigger->tgtype) && trigger->tgqual != NULL)
+		{
+			Bitmapset  *columns = NULL;
+
+			pull_varattnos(stringToNode(trigger->tgqual), PRS2_OLD_VARNO, &columns);
+			rules->has_references |= !bms_is_subset(columns,
+													RelationGetIndexAttrBitmap(part, INDEX_ATTR_BITMAP_PRIMARY_KEY));
+		}
 	}
 }
 

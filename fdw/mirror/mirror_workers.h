@@ -252,6 +252,8 @@ typedef struct HtableOutboxScan
  */
 extern void htable_outbox_scan_and_queue(HtableOutboxScan *pass);
 
+extern bool htable_outbox_has_keys_of(const char *table_name);
+
 /* ---- mirror_position.c: how much the receiver has acknowledged ---- */
 
 #define HTABLE_POSITION_FILE	"htable_fdw.position"

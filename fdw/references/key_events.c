@@ -455,10 +455,10 @@ make_event(const TriggerData *data, const HtableKeyTrigger *trigger, TupleTableS
 
 /* An UPDATE that keeps the row key has taken a lock that does not conflict with FOR KEY SHARE. */
 static void
-lock_row_for_removal(Relation rel, TupleTableSlot *row)
+lock_row_for_removal(Relation rel, TupleTableSlot *row, Oid owner)
 {
 	HtableMapping *table = htable_mapping_make(RelationGetRelid(rel));
-	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, rel->rd_rel->relowner));
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, owner));
 
 	slot_getallattrs(row);
 	(void) htable_rowlock_acquire(htable_rowlock_id(connection, table->table_name, htable_encode_slot_key(table, row)),
@@ -486,7 +486,7 @@ queue_row(const TriggerData *data, const HtableKeyTrigger *trigger, int depth)
 	/* A single row would be written before the commit record, and could arrive after a failure has ended the locks. */
 	htable_commit_as_with_local_changes();
 	if (!refers && updates && trigger->refers_to_hbase)
-		lock_row_for_removal(rel, row);
+		lock_row_for_removal(rel, row, htable_key_owner(trigger->key->to.relid));
 	if (!refers)
 		lock_key(trigger, htable_rowlock_limit_is_reached() ? REMOVES_UNLOCKED_ROW : REMOVES_LOCKED_ROW);
 	/* A check may run the owner's functions, which must not escape a restricted operation. */

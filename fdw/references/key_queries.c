@@ -520,7 +520,7 @@ htable_check_keys_within_truncate(const List *foreign_tables)
 		if (get_rel_relkind(referenced) != RELKIND_RELATION || !htable_holds_lock(referenced, AccessExclusiveLock))
 			continue;
 		rel = table_open(referenced, NoLock);
-		needs_check = RelationGetNumberOfBlocks(rel) == 0;
+		needs_check = rel->rd_createSubid == InvalidSubTransactionId && RelationGetNumberOfBlocks(rel) == 0;
 		table_close(rel, NoLock);
 		for (int i = 0; i < list_length(foreign_tables); i++)
 			needs_check &= ((Relation) list_nth(foreign_tables, i))->rd_id != htable_key_storage(key->from.relid);

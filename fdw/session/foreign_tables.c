@@ -120,7 +120,7 @@ invalidate_indexed_tables(Datum arg, int cacheid, uint32 hashvalue)
 	indexed.invalidations++;
 }
 
-/* With a NULL snapshot, the catalog's current rows are read, and `exclusive` is listed, too. */
+/* With a NULL snapshot, the catalog's current rows are read.  Also appends to `exclusive`. */
 static List *
 list_indexed_tables(Snapshot snapshot)
 {
@@ -134,7 +134,7 @@ list_indexed_tables(Snapshot snapshot)
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		const char *definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
 													HTABLE_INDEX_DEFINITIONS);
-		bool		is_exclusive = snapshot == NULL &&
+		bool		is_exclusive = (snapshot == NULL || get_rel_relkind(form->ftrelid) == RELKIND_FOREIGN_TABLE) &&
 			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
 		HtableIndexedTable *table;
 		MemoryContext caller;
@@ -179,13 +179,6 @@ htable_indexed_tables(void)
 	return indexed.tables;
 }
 
-const List *
-htable_exclusive_tables(void)
-{
-	(void) htable_indexed_tables();
-	return indexed.exclusive;
-}
-
 /* Reads the catalog as the transaction found it, since a hook would miss a DROP that precedes the library's loading. */
 static const List *
 tables_before_transaction(void)
@@ -201,6 +194,13 @@ tables_before_transaction(void)
 		indexed.has_both_lists = true;
 	}
 	return indexed.before_transaction;
+}
+
+const List *
+htable_exclusive_tables(void)
+{
+	(void) tables_before_transaction();
+	return indexed.exclusive;
 }
 
 bool

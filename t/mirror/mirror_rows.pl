@@ -123,6 +123,9 @@ $pg->run('DROP INDEX one_value', 'ALTER TABLE users_here ALTER v DROP NOT NULL, 
 $pg->in_one_batch('users_here', $rotate);
 is($pg->value("SELECT htable_mirror_wait('users_here')") . ' ' . $pg->value('TABLE child'), '0 3',
 	'no exchange passes NULL on to rows that refer to the values');
+$pg->run(q{SELECT htable_move('child', 'hbase', '} . $t->table("child$$") . q{')});
+$pg->run(q{SELECT htable_mirror_retry('users_here')}, q{SELECT htable_move_back('child')});
+is($pg->value('TABLE child'), 3, '... nor to such rows in HBase');
 
 declare('seats', 'int', 'v int, w int');
 $pg->run('DROP TABLE child, users_here', 'INSERT INTO seats SELECT i, i, 0 FROM generate_series(1, 9) AS i',

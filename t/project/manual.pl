@@ -194,7 +194,7 @@ sub check_session
 		# htable_check_table tells what an older release lacks.
 		$output =~ s/^NOTICE: .* before HBase 2\..*\nDETAIL: .*\n//mg if release_is_before('2.4.4');
 		# Unlike a reader, the test does not pause before it ends a mirror.
-		$output =~ s/^.*WARNING: +mirror .* ends with waiting changes$//m;
+		$output =~ s/^.*WARNING: +mirror .* may end with waiting changes$//m;
 		if (defined $step->{shown}) { is($output, tidy($step->{shown}), "$step->{place} gives the output shown") }
 		else
 		{

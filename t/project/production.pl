@@ -91,9 +91,15 @@ step('the day on which clocks go back', reader => 25, q{SELECT count(*) FROM eve
 step("a COMMIT above HBase's limit on requests", owner => 1300,
 	q{INSERT INTO event SELECT n, '2020-01-01', repeat('x', 6000) FROM generate_series(1001, 2000) n},
 	'ANALYZE event', 'SELECT count(body) FROM event');
+step('a foreign key to a moved table', owner => qr/^SQLSTATE 23503/,
+	'CREATE TABLE remark (event bigint REFERENCES event ON UPDATE CASCADE INITIALLY DEFERRED)',
+	'INSERT INTO remark VALUES (2), (1001)', 'INSERT INTO remark VALUES (502)');
 set_timestamp_limit(-10**9);
-step('an unsent COMMIT', postgres => 1, 'INSERT INTO event VALUES (500), (501)',
+step('an unsent COMMIT', postgres => 1,
+	'INSERT INTO event VALUES (500), (501); UPDATE event SET body = 0 WHERE id = 2',
 	'SELECT count(*) FROM ext.htable_incomplete_commits');
+step('... fails the check of a key that cannot send it', postgres => qr/^SQLSTATE 55006/,
+	'SET htable_fdw.read_only = on', 'ALTER TABLE remark VALIDATE CONSTRAINT remark_event_fkey');
 set_timestamp_limit(2000);
 step('... arrives', reader => 1303, 'SELECT count(*) FROM event');
 
@@ -103,10 +109,7 @@ step('an upsert beside a moved partition', owner => '1,2; 11,2',
 	'INSERT INTO visit VALUES (1), (11)', q{SELECT ext.htable_move('old', 'hbase')},
 	'INSERT INTO visit VALUES (1), (11) ON CONFLICT (id) DO UPDATE SET n = visit.n + 1 RETURNING *');
 
-step('a foreign key to a moved table', owner => qr/^SQLSTATE 23503/,
-	'CREATE TABLE remark (event bigint REFERENCES event ON UPDATE CASCADE INITIALLY DEFERRED)',
-	'INSERT INTO remark VALUES (500), (501)', 'INSERT INTO remark VALUES (502)');
-step('... cascades', owner => '500; 502', 'UPDATE event SET id = 502 WHERE id = 501', 'TABLE remark');
+step('a cascade', owner => '1001; 502', 'UPDATE event SET id = 502 WHERE id = 2', 'TABLE remark');
 
 # ---- copies ----
 

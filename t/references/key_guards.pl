@@ -109,12 +109,15 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 $db->do(q{ALTER FOREIGN TABLE entry OPTIONS (truncatable 'true')});
 like(messages_of($db, $_), qr/cannot bypass the foreign keys/, $_)
 	for 'TRUNCATE entry', 'DROP TABLE file; TRUNCATE entry',
+	'DROP TABLE file, feed CASCADE; ALTER FOREIGN TABLE entry OPTIONS (DROP exclusive); TRUNCATE entry',
 	'DROP TABLE file, feed CASCADE; SET htable_fdw.write_mode = through; DELETE FROM entry',
 	"SELECT htable_alter_family('hbase', '$hbase', 'alter', 'd', '{\"TTL\": 5}')";
 $db->do("SELECT htable_create_table('hbase', '$log', '[\"d\"]'); CREATE FOREIGN TABLE log (id int, n int)"
 	. " SERVER hbase OPTIONS (table_name '$log', key 'id', family 'd', truncatable 'true');"
 	. ' INSERT INTO log VALUES (1, 1)');
 is(tried('TRUNCATE log, feed') . ' ' . outcome($db, 'TABLE log'), '0A000 1,1', 'a refused TRUNCATE empties nothing');
+is(tried('CREATE TABLE x (id int PRIMARY KEY); ALTER TABLE entry ADD x int REFERENCES x; TRUNCATE log; TABLE log'), '',
+	'a new table does not count as truncated');
 is(tried('ALTER TABLE file ADD FOREIGN KEY (entry) REFERENCES log'), 42809, 'a shared table has no keys');
 is(tried('CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)', $t->connect), '0A000',
 	'another owner is refused');
