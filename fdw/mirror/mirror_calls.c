@@ -272,20 +272,6 @@ htable_mirror_retry(PG_FUNCTION_ARGS)
 	PG_RETURN_INT64(htable_failed_rows_count(PG_GETARG_OID(0)));
 }
 
-static void
-warn_if_incomplete(const HtableMirror *mirror)
-{
-	bool		has_failed_rows = htable_failed_rows_count(mirror->local) > 0;
-
-	if (has_failed_rows || strcmp(htable_mirror_state(mirror), "following") != 0 ||
-		htable_outbox_has_keys_of(mirror->table_name) || htable_queue_unapplied_totals(mirror, 1).entries > 0 ||
-		htable_private_list_count(mirror->local, HTABLE_LIST_POSTPONED, 1).entries > 0)
-		ereport(WARNING,
-				(errmsg("mirror \"%s\" %s", get_rel_name(mirror->local),
-						has_failed_rows ? "ends with failed rows" : "may end with waiting changes"),
-				 errhint("If you need a complete copy, call htable_mirror() again.")));
-}
-
 /*
  * SQL function htable_mirror_end(local_table).  Ending the last mirror removes the replication peer at once, so that
  * the server can be stopped afterwards.  In a transaction block the removal is left to a background worker, since a
@@ -301,7 +287,7 @@ htable_mirror_end(PG_FUNCTION_ARGS)
 	htable_ddl_check_writable("htable_mirror_end()");
 	mirror = get_owned_mirror(PG_GETARG_OID(0));
 	htable_check_mirror_may_be_dropped("htable_mirror_end()");
-	warn_if_incomplete(mirror);
+	htable_mirror_warn_if_incomplete(mirror);
 	htable_mirror_delete(mirror);
 	/* This server may be a copy of the one that the replication peer belongs to. */
 	if (htable_mirrors_with_both_tables() == NIL && !htable_is_mirror_database())

@@ -338,7 +338,7 @@ htable_outbox_has_keys_of(const char *table_name)
 
 	if (table == NULL)
 		return false;
-	ScanKeyInit(&name, 1, BTEqualStrategyNumber, F_BYTEAEQ, CStringGetTextDatum(table_name));
+	ScanKeyInit(&name, OUTBOX_TABLE_NAME + 1, BTEqualStrategyNumber, F_BYTEAEQ, CStringGetTextDatum(table_name));
 	scan = systable_beginscan(table, InvalidOid, false, SnapshotSelf, 1, &name);
 	is_found = systable_getnext(scan) != NULL;
 	systable_endscan(scan);

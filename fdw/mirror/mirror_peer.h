@@ -61,6 +61,9 @@ extern long htable_apply_next_due_mirror(void);
 /* Returns the column `state` of htable_mirrors. */
 extern const char *htable_mirror_state(const HtableMirror *mirror);
 
+/* Warns if a mirror that is about to end may differ from HBase. */
+extern void htable_mirror_warn_if_incomplete(const HtableMirror *mirror);
+
 /* ---- mirror_drop.c ---- */
 
 /* Raises 25006 in a read-only session if ending a mirror would make a background worker change the replication peer. */

@@ -136,6 +136,20 @@ htable_mirror_state(const HtableMirror *mirror)
 
 /* ---- warnings and errors ---- */
 
+void
+htable_mirror_warn_if_incomplete(const HtableMirror *mirror)
+{
+	MirrorStatus status = gather_mirror_status(mirror);
+
+	if (status.failures != NIL || status.oldest != DT_NOEND || mirror->error != NULL || mirror->comparing ||
+		!changes_can_reach_mirror(&status) || !mirror_processed_since_gap_check(&status) ||
+		htable_outbox_has_keys_of(mirror->table_name))
+		ereport(WARNING,
+				(errmsg("mirror \"%s\" %s", get_rel_name(mirror->local),
+						status.failures != NIL ? "ends with failed rows" : "may end with waiting changes"),
+				 errhint("If you need a complete copy, call htable_mirror() again.")));
+}
+
 static void
 append_line(StringInfo out, const char *line)
 {

@@ -36,7 +36,11 @@ my %HBASE = qw(
 	hbase.meta.replicas.use							true
 	hbase.regionserver.storefile.refresh.period		30000);
 
-my %POSTGRESQL = (shared_preload_libraries => 'pg_stat_statements, auto_explain, htable_fdw',
+# A PostgreSQL that the sandbox has built from source lacks most contributed modules.
+my $libraries = `$ENV{PG_CONFIG} --pkglibdir` =~ s/\n//r;
+my @preloaded = grep { -e "$libraries/$_.so" } qw(pg_stat_statements auto_explain htable_fdw);
+
+my %POSTGRESQL = (shared_preload_libraries => join(', ', @preloaded),
 	default_transaction_isolation => 'repeatable read', qw(
 	auto_explain.log_min_duration		5s
 	auto_explain.log_analyze			on

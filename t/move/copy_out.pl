@@ -87,7 +87,9 @@ ok($pg->follows('person', 'person_here'), 'the mirror catches up when the writer
 ok(eventually(sub { join(' ', ($pg->db->selectrow_array(recipe('rows_waiting')))[ 0, 1 ]) eq 'following 0' }),
 	'... and says so');
 is($pg->value(recipe('htable_mirror_compare')), 0, 'the comparison has nothing to repair');
-is(HTableTest::messages_of($pg->db, recipe('htable_mirror_end')), '', 'a complete mirror ends without a warning');
+ok(eventually(sub { HTableTest::messages_of($pg->db, 'BEGIN;' . recipe('htable_mirror_end') . 'ROLLBACK') eq '' }),
+	'a complete mirror ends without a warning');
+$pg->run(recipe('htable_mirror_end'));
 equals_hbase('person_here', 'the former mirror equals the source');
 is($pg->refusal(q{INSERT INTO person_here VALUES ('new', 1, 1)}), 'no error', '... and takes writes');
 
