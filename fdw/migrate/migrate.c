@@ -542,6 +542,28 @@ record_columns_lost_by_drop(CommandId start)
 
 /* ---- partitions ---- */
 
+/* Spares most DROPs a query.  The one that loads the library has not called the hook. */
+static bool may_have_dropped_foreign_table = true;
+
+void
+htable_migrate_before_drop(Oid class, Oid object)
+{
+	may_have_dropped_foreign_table |= class == RelationRelationId && get_rel_relkind(object) == RELKIND_FOREIGN_TABLE;
+}
+
+static bool
+may_create_beside_default_partition(const Node *stmt)
+{
+	const CreateStmt *create = (const CreateStmt *) stmt;
+	Oid			parent;
+
+	if ((!IsA(stmt, CreateStmt) && !IsA(stmt, CreateForeignTableStmt)) || create->partbound == NULL)
+		return IsA(stmt, CreateSchemaStmt) && ((const CreateSchemaStmt *) stmt)->schemaElts != NIL;
+	/* The new table may hide its parent's name. */
+	parent = RangeVarGetRelid(linitial(create->inhRelations), NoLock, true);
+	return get_rel_relispartition(parent) || OidIsValid(get_default_partition_oid(parent));
+}
+
 static void
 verify_created_partitions(void)
 {
@@ -571,13 +593,16 @@ check_partitioned_tables(const Node *stmt, bool is_drop)
 	const char *publication = IsA(stmt, CreatePublicationStmt) ? ((const CreatePublicationStmt *) stmt)->pubname :
 		IsA(stmt, AlterPublicationStmt) ? ((const AlterPublicationStmt *) stmt)->pubname : NULL;
 
-	if (is_drop && htable_query(InvalidOid, "SELECT 1 FROM pg_event_trigger_dropped_objects() "
-								"WHERE object_type = 'foreign table'") != NIL)
-		htable_validate_partitioned_indexes();
+	if (is_drop && may_have_dropped_foreign_table)
+	{
+		may_have_dropped_foreign_table = false;
+		if (htable_query(InvalidOid, "SELECT 1 FROM pg_event_trigger_dropped_objects() "
+						 "WHERE object_type = 'foreign table'") != NIL)
+			htable_validate_partitioned_indexes();
+	}
 	else if (!is_drop && IsA(stmt, AlterTableStmt) && detaches_foreign_partition((const AlterTableStmt *) stmt))
 		htable_after_foreign_detach(RangeVarGetRelid(((const AlterTableStmt *) stmt)->relation, NoLock, false));
-	else if (IsA(stmt, CreateSchemaStmt) ||
-			 ((IsA(stmt, CreateStmt) || IsA(stmt, CreateForeignTableStmt)) && ((const CreateStmt *) stmt)->partbound))
+	else if (may_create_beside_default_partition(stmt))
 		verify_created_partitions();
 	else if (publication != NULL && !is_drop)
 		htable_warn_of_published_partitions(psprintf("pubname = %s", quote_literal_cstr(publication)));

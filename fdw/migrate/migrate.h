@@ -252,6 +252,7 @@ extern void htable_migrate_verify_default_partition(Oid parent, Oid added);
 
 struct EventTriggerData;
 extern void htable_migrate_on_ddl_event(const struct EventTriggerData *event);
+extern void htable_migrate_before_drop(Oid class, Oid object);
 
 /* ---- migrate_partitions.c ---- */
 

@@ -549,6 +549,8 @@ htable_keys_on_ddl_event(const EventTriggerData *event)
 	}
 	else if (strcmp(event->event, "sql_drop") == 0)
 	{
+		if (htable_stored_key_triggers(InvalidOid, HTABLE_KEY_TRIGGER_PREFIX) == NIL)
+			return;
 		/* pg_restore --clean drops each trigger itself. */
 		if (event->tag != CMDTAG_DROP_TRIGGER || !htable_dump_is_being_restored())
 			drop_incomplete_keys(stmt);
