@@ -70,12 +70,12 @@ my %reads = (
 	(map { $_ => "'hbase'" } qw(disconnect list_tables servers)),
 	(map { $_ => "'hbase', '$table'" } qw(describe regions)),
 	defined_indexes => "'f'", unused_indexes => "(SELECT oid FROM pg_foreign_server WHERE srvname = 'hbase')",
-	check_table => "'f'", key_ranges => "'f', 2", split_keys => '2', move_back => "'m'");
+	check_table => "'f'", key_ranges => "'f', 2", split_keys => '2', move_back => "'m'", defined_foreign_keys => '');
 
 # Functions that do not change HBase and are not called here.  mirror_copies.pl calls those of mirrors.
 my @local = qw(fdw_handler fdw_validator keep_cells stat_reset stat_servers_1_7 commit_attempts
 	commit_rows commit_forget mirror_compare
-	mirror_retry mirror_wait mirror_end refuse_change check_index_command
+	mirror_retry mirror_wait mirror_end refuse_change check_index_command check_foreign_key
 	add_parent remove_parent parent_obstacles parent_statements);
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
