@@ -173,6 +173,9 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	double		most_groups = groups;
 	double		rows_read = htable_cost_rows_read(root, rel, &info->restrictions);
 
+	/* Without statistics a filter is taken to be common, unless that would displace an index. */
+	double		matches = info->analyzed || htable_index_choose(root, rel, NIL) != NULL ? path->path.rows : rows_read;
+
 	/*
 	 * If seeking pays only where key parts depend on each other, a short trial finds out whether they do.  If they do
 	 * not, the scan must be free to read the rest forward, so it promises no descending order.
@@ -199,7 +202,11 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 		count = 1 + (count - 1) * Min(TRIAL_SEEKS / groups, 1);
 	path->path.startup_cost = startup;
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads * passes) +
-		all_rows * Min(groups * count * passes / (info->analyzed ? path->path.rows : rows_read), 1) +
+		all_rows * Min(groups * count * passes / matches, 1) +
 		steps_back * (is_guess ? Min(groups, TRIAL_SEEKS) : groups);
+	/* The seeks step backward over the rejected rows between the needed ones. */
+	if (rows->within.reversed && info->analyzed)
+		path->path.total_cost += Min(groups * count / matches, 1) * Max(rows_read - matches, 0) *
+			HTABLE_REVERSE_STEP_ROWS * info->row.read;
 	path->path.rows = Min(path->path.rows, clamp_row_est(most_groups * count * passes));
 }
