@@ -545,6 +545,12 @@ record_columns_lost_by_drop(CommandId start)
 /* Spares most DROPs a query.  The one that loads the library has not called the hook. */
 static bool may_have_dropped_foreign_table = true;
 
+static void
+forget_dropped_tables(void *arg)
+{
+	may_have_dropped_foreign_table = false;
+}
+
 void
 htable_migrate_before_drop(Oid class, Oid object)
 {
@@ -595,7 +601,8 @@ check_partitioned_tables(const Node *stmt, bool is_drop)
 
 	if (is_drop && may_have_dropped_foreign_table)
 	{
-		may_have_dropped_foreign_table = false;
+		/* Another event trigger may run a DROP of its own before this one fires. */
+		htable_at_reset(TopTransactionContext, forget_dropped_tables, NULL);
 		if (htable_query(InvalidOid, "SELECT 1 FROM pg_event_trigger_dropped_objects() "
 						 "WHERE object_type = 'foreign table'") != NIL)
 			htable_validate_partitioned_indexes();

@@ -139,11 +139,14 @@ htable_mirror_state(const HtableMirror *mirror)
 void
 htable_mirror_warn_if_incomplete(const HtableMirror *mirror)
 {
+	/* Changes pass from the outbox to the queue, so that is read second. */
+	bool		has_own_writes = htable_outbox_has_keys_of(mirror->table_name) ||
+		(get_rel_relkind(mirror->foreign) == RELKIND_FOREIGN_TABLE &&
+		 htable_pending_find(GetForeignServerIdByRelId(mirror->foreign), mirror->table_name) != NULL);
 	MirrorStatus status = gather_mirror_status(mirror);
 
 	if (status.failures != NIL || status.oldest != DT_NOEND || mirror->error != NULL || mirror->comparing ||
-		!changes_can_reach_mirror(&status) || !mirror_processed_since_gap_check(&status) ||
-		htable_outbox_has_keys_of(mirror->table_name))
+		!changes_can_reach_mirror(&status) || !mirror_processed_since_gap_check(&status) || has_own_writes)
 		ereport(WARNING,
 				(errmsg("mirror \"%s\" %s", get_rel_name(mirror->local),
 						status.failures != NIL ? "ends with failed rows" : "may end with waiting changes"),

@@ -115,7 +115,9 @@ like(messages_of($db, $_), qr/cannot bypass the foreign keys/, $_)
 $db->do("SELECT htable_create_table('hbase', '$log', '[\"d\"]'); CREATE FOREIGN TABLE log (id int, n int)"
 	. " SERVER hbase OPTIONS (table_name '$log', key 'id', family 'd', truncatable 'true');"
 	. ' INSERT INTO log VALUES (1, 1)');
-is(tried('TRUNCATE log, feed') . ' ' . outcome($db, 'TABLE log'), '0A000 1,1', 'a refused TRUNCATE empties nothing');
+is(tried($_) . ' ' . outcome($db, 'TABLE log'), '0A000 1,1', 'a refused TRUNCATE empties nothing')
+	for 'TRUNCATE log, feed',
+	'CREATE TABLE x (id int PRIMARY KEY); ALTER TABLE entry ADD x int REFERENCES x; TRUNCATE log, x';
 is(tried('CREATE TABLE x (id int PRIMARY KEY); ALTER TABLE entry ADD x int REFERENCES x; TRUNCATE log; TABLE log'), '',
 	'a new table does not count as truncated');
 is(tried('ALTER TABLE file ADD FOREIGN KEY (entry) REFERENCES log'), 42809, 'a shared table has no keys');
