@@ -333,6 +333,13 @@ htable_run_deferred_key_checks(const char *id)
 	PopActiveSnapshot();
 }
 
+void
+htable_drop_key(const HtableForeignKey *key)
+{
+	htable_run_deferred_key_checks(key->id);
+	htable_drop_key_triggers(key->id);
+}
+
 /* PostgreSQL expects no user's code at this point, so its own last steps are repeated after the checks. */
 void
 htable_keys_before_commit(bool is_prepare)

@@ -1,6 +1,6 @@
 /*
  * key_rules.c
- *		Lists the forms, tables and types that a foreign key may have, and adds and drops keys.
+ *		Lists the forms, tables and types that a foreign key may have, and adds keys.
  */
 #include "references.h"
 #include "fdw/plan/plan.h"
@@ -365,11 +365,4 @@ htable_add_key(const HtableForeignKey *key, const Constraint *constraint)
 	prepare_table(key, key->from.relid);
 	prepare_table(key, key->to.relid);
 	htable_store_key(key);
-}
-
-void
-htable_drop_key(const HtableForeignKey *key)
-{
-	htable_run_deferred_key_checks(key->id);
-	htable_drop_key_triggers(key->id);
 }

@@ -111,7 +111,7 @@ extern void htable_check_key_after_truncate(const HtableForeignKey *key);
 /* Notes a table that is about to be truncated, or with InvalidOid the beginning of a TRUNCATE. */
 extern void htable_keys_note_truncate(Oid relid);
 
-/* Raises that error before these Relations are truncated, which cannot be undone. */
+/* Checks the local tables of a TRUNCATE before it empties these Relations, which cannot be undone. */
 extern void htable_check_keys_within_truncate(const List *foreign_tables);
 
 /* ---- key_events.c ---- */
@@ -121,6 +121,9 @@ extern void htable_set_key_deferred(const char *id, bool is_deferred);
 
 /* Runs the deferred checks of one key, or with NULL of all. */
 extern void htable_run_deferred_key_checks(const char *id);
+
+/* Runs the key's deferred checks, and drops it. */
+extern void htable_drop_key(const HtableForeignKey *key);
 
 extern void htable_keys_before_commit(bool is_prepare);
 
@@ -145,9 +148,6 @@ extern void htable_claim_key_name(Oid relid, const char *name);
 
 /* Checks and stores a key, without reading rows.  The constraint is NULL if the key has been stored before. */
 extern void htable_add_key(const HtableForeignKey *key, const Constraint *constraint);
-
-/* Runs the key's deferred checks, and drops it. */
-extern void htable_drop_key(const HtableForeignKey *key);
 
 /* ---- key_commands.c ---- */
 
