@@ -204,9 +204,14 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads * passes) +
 		all_rows * Min(groups * count * passes / matches, 1) +
 		steps_back * (is_guess ? Min(groups, TRIAL_SEEKS) : groups);
-	/* The seeks step backward over the rejected rows between the needed ones. */
+	/* The seeks step backward over the rejected rows between the needed ones, until they may give up. */
 	if (rows->within.reversed && info->analyzed)
-		path->path.total_cost += Min(groups * count / matches, 1) * Max(rows_read - matches, 0) *
-			HTABLE_REVERSE_STEP_ROWS * info->row.read;
+	{
+		double		rejected = Min(groups * count / matches, 1) * Max(rows_read - matches, 0);
+
+		if (path->path.pathkeys == NIL)
+			rejected = Min(rejected, HTABLE_MAX_REJECTED_ROWS(rows_read));
+		path->path.total_cost += rejected * HTABLE_REVERSE_STEP_ROWS * info->row.read;
+	}
 	path->path.rows = Min(path->path.rows, clamp_row_est(most_groups * count * passes));
 }
