@@ -34,6 +34,7 @@ read_trigger(HeapTuple tuple, TupleDesc desc)
 	return trigger;
 }
 
+/* Reads the current triggers, or with SnapshotAny those that a rollback may restore. */
 static List *
 read_triggers(Oid relid, const char *prefix, Snapshot snapshot)
 {
@@ -53,7 +54,8 @@ read_triggers(Oid relid, const char *prefix, Snapshot snapshot)
 							  OidIsValid(relid) ? keys : keys + 1);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		if (htable_is_key_trigger(NameStr(((Form_pg_trigger) GETSTRUCT(tuple))->tgname)))
+		if (htable_is_key_trigger(NameStr(((Form_pg_trigger) GETSTRUCT(tuple))->tgname)) &&
+			(snapshot != SnapshotAny || htable_rollback_may_restore(tuple)))
 			triggers = lappend(triggers, read_trigger(tuple, RelationGetDescr(catalog)));
 	}
 	systable_endscan(scan);
@@ -100,14 +102,11 @@ static bool
 has_keys(Oid relid, bool only_referenced)
 {
 	List	   *triggers = htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX);
-	Snapshot	before = RegisterSnapshot(GetCatalogSnapshot(TriggerRelationId));
 	List	   *names = NIL;
 	ListCell   *lc;
 
-	before->curcid = FirstCommandId;
-	foreach(lc, list_concat(triggers, read_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX, before)))
+	foreach(lc, list_concat(triggers, read_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny)))
 		names = lappend(names, ((HtableStoredTrigger *) lfirst(lc))->name);
-	UnregisterSnapshot(before);
 	foreach(lc, names)
 	{
 		const char *name = lfirst(lc);
@@ -119,22 +118,36 @@ has_keys(Oid relid, bool only_referenced)
 	return false;
 }
 
-/* Returns the OIDs of the foreign tables with foreign keys on the connection's HBase table, other than `except`. */
+/*
+ * Returns the OIDs of the foreign tables with foreign keys on the connection's HBase table, other than `except`.  For a
+ * change that no rollback undoes, it warns of such a table that the transaction has dropped.
+ */
 static List *
-tables_with_keys(HtableConnection *connection, const char *table_name, Oid except, bool only_referenced)
+tables_with_keys(HtableConnection *connection, const char *table_name, Oid except, bool only_referenced, bool is_final)
 {
 	List	   *found = NIL;
+	bool		has_dropped = false;
 	ListCell   *lc;
 
 	foreach(lc, htable_exclusive_tables())
 	{
 		const HtableIndexedTable *table = lfirst(lc);
 
-		if (table->relid != except && strcmp(table->table_name, table_name) == 0 &&
-			has_keys(table->relid, only_referenced) &&
-			htable_compare_cluster(htable_cluster_of(connection, table_name), table->serverid) != HTABLE_OTHER_CLUSTER)
+		if (table->relid == except || strcmp(table->table_name, table_name) != 0 ||
+			!has_keys(table->relid, only_referenced) ||
+			htable_compare_cluster(htable_cluster_of(connection, table_name), table->serverid) == HTABLE_OTHER_CLUSTER)
+			continue;
+		if (get_rel_relkind(table->relid) == RELKIND_FOREIGN_TABLE)
 			found = list_append_unique_oid(found, table->relid);
+		else
+			has_dropped = true;
 	}
+	if (has_dropped && is_final)
+		ereport(WARNING,
+				(errmsg("ROLLBACK would restore foreign keys that have not checked this change of HBase table \"%s\"",
+						htable_host_text(table_name)),
+				 errhint("After a rollback, run ALTER TABLE ... VALIDATE CONSTRAINT for the keys from and to the "
+						 "foreign table that was dropped.")));
 	return found;
 }
 
@@ -143,7 +156,7 @@ htable_keys_before_write(HtableConnection *connection, Relation rel, const char 
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false))
+	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false, mode != HTABLE_WRITE_TRANSACTION))
 		refuse_bypass(lfirst_oid(lc), rel,
 					  psprintf("Foreign table \"%s\" writes the same HBase table.", RelationGetRelationName(rel)));
 	if (mode != HTABLE_WRITE_TRANSACTION && rel->rd_rel->relhastriggers && has_keys(RelationGetRelid(rel), false))
@@ -153,9 +166,10 @@ htable_keys_before_write(HtableConnection *connection, Relation rel, const char 
 void
 htable_keys_before_truncate(HtableConnection *connection, Relation rel)
 {
+	const char *table_name = htable_mapping_make(RelationGetRelid(rel))->table_name;
 	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, htable_mapping_make(RelationGetRelid(rel))->table_name, InvalidOid, true))
+	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, true, true))
 		refuse_bypass(lfirst_oid(lc), rel, "TRUNCATE would leave the referring rows, unlike DELETE.");
 }
 
@@ -164,7 +178,7 @@ htable_keys_before_family_loss(HtableConnection *connection, const char *table_n
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, false))
+	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, false, true))
 	{
 		table_close(table_open(lfirst_oid(lc), AccessShareLock), NoLock);
 		if (htable_mapping_reads_family(htable_mapping_make(lfirst_oid(lc)), family))
@@ -178,7 +192,7 @@ htable_keys_before_drop(HtableConnection *connection, const char *table_name)
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, true))
+	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, true, true))
 		ereport(WARNING,
 				(errmsg("rows that refer to foreign table \"%s\" lose their referenced rows",
 						get_rel_name(lfirst_oid(lc))),

@@ -431,6 +431,14 @@ pin_option(Oid relid, const char *name, const char *value)
 }
 
 void
+htable_pin_exclusive_options(Oid relid)
+{
+	pin_option(relid, "table_name", get_rel_name(relid));
+	pin_option(relid, "exclusive", "true");
+	pin_option(relid, "write_mode", "transaction");
+}
+
+void
 htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 {
 	HtableIndexDefinition *old = htable_index_definition_named(htable_load_index_definitions(relid), index->name);
@@ -446,9 +454,7 @@ htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 	index->id = NULL;
 	index->is_invalid = false;
 	scan_table(relid, index, !concurrently);
-	pin_option(relid, "table_name", get_rel_name(relid));
-	pin_option(relid, "exclusive", "true");
-	pin_option(relid, "write_mode", "transaction");
+	htable_pin_exclusive_options(relid);
 	if (concurrently)
 		build_concurrently(relid, index, old);
 	else

@@ -51,6 +51,9 @@ extern void htable_notice_unshown_index(Oid parent, const HtableIndexDefinition 
 /* Raises 0A000.  `hint` may be NULL. */
 extern void htable_refuse_index(Oid relid, const char *reason, const char *hint) pg_attribute_noreturn();
 
+/* Stores the options on which indexes and foreign keys rely, where the table only inherits them. */
+extern void htable_pin_exclusive_options(Oid relid);
+
 /*
  * Build an index with a new ID, which replaces one of the same name; and drop one.  The caller has locked the table.
  * With `concurrently` they commit transactions, which the current memory context must survive.

@@ -351,6 +351,8 @@ prepare_table(const HtableForeignKey *key, Oid relid)
 	if ((reason = htable_why_table_cannot_have_keys(relid)) != NULL ||
 		(is_in_hbase && (reason = prepare_hbase_table(storage)) != NULL))
 		htable_refuse_key(key->name, reason);
+	if (is_in_hbase)
+		htable_pin_exclusive_options(storage);
 }
 
 void
@@ -363,6 +365,7 @@ htable_add_key(const HtableForeignKey *key, const Constraint *constraint)
 	if ((reason = htable_why_key_is_unsupported(key, constraint)) != NULL)
 		htable_refuse_key(key->name, reason);
 	prepare_table(key, key->from.relid);
-	prepare_table(key, key->to.relid);
+	if (key->to.relid != key->from.relid)
+		prepare_table(key, key->to.relid);
 	htable_store_key(key);
 }

@@ -108,8 +108,8 @@ static struct
 	MemoryContext context;
 	List	   *tables;
 	List	   *exclusive;
-	List	   *before_transaction; /* The tables without the transaction's own changes, if it has any. */
-	bool		has_both_lists; /* `before_transaction` has been read, or need not be. */
+	List	   *restorable;		/* The declarations that the transaction has changed or dropped. */
+	bool		has_both_lists; /* `restorable` has been read, or need not be. */
 	uint64		invalidations;
 	uint64		listed_at;		/* Value of `invalidations` before `tables` was read. */
 }			indexed = {.invalidations = 1};
@@ -120,7 +120,20 @@ invalidate_indexed_tables(Datum arg, int cacheid, uint32 hashvalue)
 	indexed.invalidations++;
 }
 
-/* With a NULL snapshot, the catalog's current rows are read.  Also appends to `exclusive`. */
+bool
+htable_rollback_may_restore(HeapTuple row)
+{
+	TransactionId inserter = HeapTupleHeaderGetXmin(row->t_data);
+	TransactionId deleter;
+
+	if ((row->t_data->t_infomask & HEAP_XMAX_INVALID) != 0 || HEAP_XMAX_IS_LOCKED_ONLY(row->t_data->t_infomask))
+		return false;
+	deleter = HeapTupleHeaderGetUpdateXid(row->t_data);
+	return TransactionIdIsCurrentTransactionId(deleter) &&
+		(!TransactionIdIsCurrentTransactionId(inserter) || (inserter != deleter && IsSubTransaction()));
+}
+
+/* Reads the catalog's current rows, or with SnapshotAny the restorable ones.  Also appends to `exclusive`. */
 static List *
 list_indexed_tables(Snapshot snapshot)
 {
@@ -132,13 +145,16 @@ list_indexed_tables(Snapshot snapshot)
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
-		const char *definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
-													HTABLE_INDEX_DEFINITIONS);
-		bool		is_exclusive = (snapshot == NULL || get_rel_relkind(form->ftrelid) == RELKIND_FOREIGN_TABLE) &&
-			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
+		const char *definitions;
+		bool		is_exclusive;
 		HtableIndexedTable *table;
 		MemoryContext caller;
 
+		if (snapshot == SnapshotAny && !htable_rollback_may_restore(tuple))
+			continue;
+		definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
+										HTABLE_INDEX_DEFINITIONS);
+		is_exclusive = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
 		if (definitions == NULL && !is_exclusive)
 			continue;
 		caller = MemoryContextSwitchTo(indexed.context);
@@ -172,34 +188,30 @@ htable_indexed_tables(void)
 	MemoryContextReset(indexed.context);
 	indexed.exclusive = NIL;
 	indexed.tables = list_indexed_tables(NULL);
-	indexed.before_transaction = NIL;
+	indexed.restorable = NIL;
 	/* A transaction without an ID has dropped nothing, and its first DROP invalidates both lists. */
 	indexed.has_both_lists = !TransactionIdIsValid(GetTopTransactionIdIfAny());
 	indexed.listed_at = before;
 	return indexed.tables;
 }
 
-/* Reads the catalog as the transaction found it, since a hook would miss a DROP that precedes the library's loading. */
+/* Reads the catalog's deleted rows, since a hook would miss a DROP that precedes the library's loading. */
 static const List *
-tables_before_transaction(void)
+restorable_tables(void)
 {
 	(void) htable_indexed_tables();
 	if (!indexed.has_both_lists)
 	{
-		Snapshot	copy = RegisterSnapshot(GetCatalogSnapshot(ForeignTableRelationId));
-
-		copy->curcid = FirstCommandId;
-		indexed.before_transaction = list_indexed_tables(copy);
-		UnregisterSnapshot(copy);
+		indexed.restorable = list_indexed_tables(SnapshotAny);
 		indexed.has_both_lists = true;
 	}
-	return indexed.before_transaction;
+	return indexed.restorable;
 }
 
 const List *
 htable_exclusive_tables(void)
 {
-	(void) tables_before_transaction();
+	(void) restorable_tables();
 	return indexed.exclusive;
 }
 
@@ -208,7 +220,7 @@ htable_rollback_would_restore_indexes(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_before_transaction())
+	foreach(lc, restorable_tables())
 	{
 		const HtableIndexedTable *table = lfirst(lc);
 

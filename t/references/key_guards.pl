@@ -93,6 +93,8 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 		map {"SET htable_fdw.write_mode = $_; INSERT INTO entry VALUES (500, 9)"} qw(through bulk)),
 	map({ [ "$_; $orphan", 23503 ] } 'ALTER TABLE file DISABLE TRIGGER USER', 'ALTER TABLE file ALTER entry TYPE int8',
 		'ALTER TABLE entry RENAME TO x; ALTER TABLE x RENAME id TO k', "RESET ROLE; ALTER TABLE file OWNER TO $user"),
+	[ q{RESET ROLE; ALTER SERVER hbase OPTIONS (exclusive 'true'); ALTER FOREIGN TABLE entry OPTIONS (DROP exclusive)},
+		'0A000' ],
 	[ 'ALTER TABLE file ALTER entry TYPE int USING entry + 1', 23503 ],
 	[ 'ALTER TABLE file ADD e int DEFAULT 999 REFERENCES entry', 23503 ],
 	[ "$function 'BEGIN NEW.feed = 9; RETURN NEW; END'; CREATE TRIGGER t BEFORE UPDATE ON entry FOR EACH ROW
@@ -125,6 +127,24 @@ is(tried('CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)', 
 	'another owner is refused');
 is(tried("SET ROLE $owner; $_", $t->connect), 23503, "without preloading: $_")
 	for $orphan, 'CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)';
+
+# The table "late" is named like its HBase table, and has no option table_name.
+my $late = $t->table("late$$");
+my $declare = "CREATE FOREIGN TABLE $late (id int NOT NULL, n int NOT NULL) SERVER hbase"
+	. q{ OPTIONS (key 'id', family 'd', truncatable 'true', exclusive 'true', write_mode 'transaction')};
+my $refer = "CREATE TABLE tag (id int REFERENCES $late)";
+$db->do("SELECT htable_create_table('hbase', '$late', '[\"d\"]'); $declare; INSERT INTO $late VALUES (1, 1)");
+is(tried("$refer; ALTER TABLE $late RENAME TO x; TABLE x"), '1,1', 'a renamed table keeps the referenced rows');
+is(tried("$refer; SAVEPOINT s; DROP TABLE tag; TRUNCATE $late"), '0A000', 'ROLLBACK TO could restore a new key');
+is(tried("$refer; DROP TABLE tag; TRUNCATE $late; TABLE $late"), '', '... but ROLLBACK cannot');
+$db->do($refer);
+for ([ "TRUNCATE $late", 1 ], [ "SET htable_fdw.write_mode = through; DELETE FROM $late", 1 ],
+	[ "DELETE FROM $late", 0 ])
+{
+	my $messages = messages_of($db, "BEGIN; DROP FOREIGN TABLE $late CASCADE; $declare; $_->[0]; ROLLBACK");
+	is(0 + $messages =~ /would restore foreign keys/, $_->[1], "the warning of a dropped table's keys: $_->[0]");
+}
+$db->do("DROP TABLE tag; DROP FOREIGN TABLE $late");
 
 # ---- roles and settings ----
 
