@@ -261,6 +261,9 @@ extern void htable_set_partitioned_index_valid(Oid index, bool is_valid);
 /* Validates the complete indexes of the partitioned tables that the transaction has locked. */
 extern void htable_validate_partitioned_indexes(void);
 
+/* Returns the names of the key columns of one of PostgreSQL's indexes, or NIL if it is not unique. */
+extern List *htable_columns_of_unique_index(Oid index);
+
 /* Return the name of the own index that stands for an ancestor's unique index, or NULL; and refuse to drop it alone. */
 extern const char *htable_copy_of_unique_index(Oid partition, Oid index);
 extern void htable_refuse_drop_of_index_copy(Oid relid, const HtableIndexDefinition *index);

@@ -63,12 +63,18 @@ htable_validate_partitioned_indexes(void)
 	}
 }
 
+List *
+htable_columns_of_unique_index(Oid index)
+{
+	return htable_query(index, "SELECT attname FROM pg_index, unnest(indkey) WITH ORDINALITY k (a, n), pg_attribute "
+						"WHERE indexrelid = $1 AND indisunique AND n <= indnkeyatts "
+						"AND (attrelid, attnum) = (indrelid, a) ORDER BY n");
+}
+
 const char *
 htable_copy_of_unique_index(Oid partition, Oid index)
 {
-	List	   *columns = htable_query(index, "SELECT attname FROM pg_index, unnest(indkey) WITH ORDINALITY k (a, n), "
-									   "pg_attribute WHERE indexrelid = $1 AND indisunique AND n <= indnkeyatts "
-									   "AND (attrelid, attnum) = (indrelid, a) ORDER BY n");
+	List	   *columns = htable_columns_of_unique_index(index);
 	ListCell   *lc;
 
 	foreach(lc, OidIsValid(htable_added_parent(partition)) ? NIL : htable_load_index_definitions(partition))

@@ -18,7 +18,6 @@
 #include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
-#include "utils/syscache.h"
 
 /* What a running statement has to do at its end.  The lists are in the memory of its parse tree. */
 typedef struct Command

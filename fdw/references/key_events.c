@@ -480,6 +480,7 @@ queue_row(const TriggerData *data, const HtableKeyTrigger *trigger, int depth)
 	bool		updates = TRIGGER_FIRED_BY_UPDATE(data->tg_event);
 	TupleTableSlot *row = refers && updates ? data->tg_newslot : data->tg_trigslot;
 	EventKind	kind = refers ? NEW_REFERENCE : kind_of_removal(trigger->key, updates);
+	bool		has_user_triggers = has_user_after_triggers(rel);
 	Event	   *event;
 
 	if (updates && !update_changes(data, trigger->attnums))
@@ -504,11 +505,10 @@ queue_row(const TriggerData *data, const HtableKeyTrigger *trigger, int depth)
 		append_for_transaction(&xact.deferred, event);
 		return;
 	}
-	event->row_may_be_gone = has_user_after_triggers(rel) ||
+	event->row_may_be_gone = has_user_triggers ||
 		(rel->rd_tableam != NULL && refers && !table_tuple_satisfies_snapshot(rel, row, SnapshotSelf));
 	append_for_transaction(&xact.queued, event);
-	if (!htable_enable_key_batches || list_length(xact.queued) % BATCH_EVENTS == 0 ||
-		(!refers && has_user_after_triggers(rel)))
+	if (!htable_enable_key_batches || list_length(xact.queued) % BATCH_EVENTS == 0 || (!refers && has_user_triggers))
 		run_queued_events(depth);
 }
 

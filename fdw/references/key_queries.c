@@ -355,7 +355,7 @@ htable_run_key_query(HtableKeyTrigger *trigger, HtableKeyQuery query, const List
 	}
 	plan = prepare_query(trigger, target, query, list_length(rows), nvalues);
 	/* Referring rows count even if the transaction's snapshot lacks them.  Changing a local one then raises 40001. */
-	if (IsolationUsesXactSnapshot() && (sees_latest || query != HTABLE_KEY_LOCK_REFERENCED))
+	if (IsolationUsesXactSnapshot() && sees_latest)
 	{
 		CommandCounterIncrement();
 		snapshot = GetLatestSnapshot();

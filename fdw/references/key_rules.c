@@ -89,9 +89,7 @@ as_strings(const List *names)
 static List *
 columns_of_local_index(Oid index)
 {
-	return as_strings(htable_query(index, "SELECT attname FROM pg_index, unnest(indkey) WITH ORDINALITY k (a, n), "
-								   "pg_attribute WHERE indexrelid = $1 AND n <= indnkeyatts "
-								   "AND (attrelid, attnum) = (indrelid, a) ORDER BY n"));
+	return as_strings(htable_columns_of_unique_index(index));
 }
 
 static List *

@@ -99,7 +99,7 @@ extern void htable_serialize_key_values(StringInfo into, TupleTableSlot *slot, c
 
 /*
  * Runs a query for a list of serialized values, and returns the number of rows that it has met.  SET_NEW_VALUES takes
- * one member, in which the new values follow the old.  `sees_latest` overrides the snapshot of LOCK_REFERENCED.
+ * one member, in which the new values follow the old.  `sees_latest` overrides the transaction's snapshot.
  */
 extern uint64 htable_run_key_query(HtableKeyTrigger *trigger, HtableKeyQuery query, const List *rows, bool sees_latest);
 extern void htable_raise_key_violation(const HtableKeyTrigger *trigger, char *values, bool restricts);
