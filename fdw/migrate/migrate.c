@@ -9,6 +9,7 @@
  * constraint valid.
  */
 #include "migrate.h"
+#include "fdw/index/maintain.h"
 
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
@@ -104,7 +105,8 @@ adjust_options_to_column_rename(const RenameStmt *stmt, Oid renamed)
 		if (get_attgenerated(relid, attnum) != '\0' && get_attgenerated(relid, attnum) != ATTRIBUTE_GENERATED_STORED)
 			continue;
 		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE &&
-			!htable_table_was_moved_to_hbase(relid) && htable_load_index_definitions(relid) == NIL)
+			!htable_table_was_moved_to_hbase(relid) && htable_load_index_definitions(relid) == NIL &&
+			htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX) == NIL)
 			warn_of_remapped_column(stmt, relid, attnum);
 		else if (htable_is_file_table(relid))
 			htable_keep_file_field_after_rename(relid, attnum, stmt->subname);

@@ -643,8 +643,6 @@ htable_keys_before_utility(Node *stmt)
 	const CommentStmt *comment = (const CommentStmt *) stmt;
 	HtableForeignKey *key = NULL;
 
-	if (IsA(stmt, TruncateStmt))
-		htable_keys_note_truncate(InvalidOid);
 	if (IsA(stmt, ConstraintsSetStmt))
 		return set_constraints(copyObjectImpl(stmt));
 	check_concurrent_drop((const DropStmt *) stmt);

@@ -504,28 +504,7 @@ htable_check_key_after_truncate(const HtableForeignKey *key)
 	SPI_finish();
 }
 
-/* The tables that the transaction has truncated.  A TRUNCATE that loads the library has not reported them all. */
-static List *truncated = NIL;
-static bool knows_truncated = false;
-
-static void
-forget_truncated(void *arg)
-{
-	truncated = NIL;
-	knows_truncated = false;
-}
-
-void
-htable_keys_note_truncate(Oid relid)
-{
-	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-
-	if (truncated == NIL)
-		htable_at_reset(TopTransactionContext, forget_truncated, NULL);
-	truncated = list_append_unique_oid(truncated, relid);
-	knows_truncated |= !OidIsValid(relid);
-	MemoryContextSwitchTo(caller);
-}
+List	  **htable_truncated_tables = NULL;
 
 /* PostgreSQL has emptied the statement's local tables by now, but fires their triggers only afterwards. */
 void
@@ -544,7 +523,7 @@ htable_check_keys_within_truncate(const List *foreign_tables)
 			continue;
 		rel = table_open(referenced, NoLock);
 		needs_check = RelationGetNumberOfBlocks(rel) == 0 &&
-			(!knows_truncated || list_member_oid(truncated, referenced));
+			(htable_truncated_tables == NULL || list_member_oid(*htable_truncated_tables, referenced));
 		table_close(rel, NoLock);
 		for (int i = 0; i < list_length(foreign_tables); i++)
 			needs_check &= ((Relation) list_nth(foreign_tables, i))->rd_id != htable_key_storage(key->from.relid);

@@ -108,8 +108,8 @@ extern void htable_raise_key_violation(const HtableKeyTrigger *trigger, char *va
 extern void htable_validate_key(const HtableForeignKey *key);
 extern void htable_check_key_after_truncate(const HtableForeignKey *key);
 
-/* Notes a table that is about to be truncated, or with InvalidOid the beginning of a TRUNCATE. */
-extern void htable_keys_note_truncate(Oid relid);
+/* The OIDs of the innermost TRUNCATE's tables.  NULL if none is running, or if it has loaded the library. */
+extern List **htable_truncated_tables;
 
 /* Checks the local tables of a TRUNCATE before it empties these Relations, which cannot be undone. */
 extern void htable_check_keys_within_truncate(const List *foreign_tables);

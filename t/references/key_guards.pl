@@ -120,8 +120,13 @@ $db->do("SELECT htable_create_table('hbase', '$log', '[\"d\"]'); CREATE FOREIGN 
 is(tried($_) . ' ' . outcome($db, 'TABLE log'), '0A000 1,1', 'a refused TRUNCATE empties nothing')
 	for 'TRUNCATE log, feed',
 	'CREATE TABLE x (id int PRIMARY KEY); ALTER TABLE entry ADD x int REFERENCES x; TRUNCATE log, x';
-is(tried('CREATE TABLE x (id int PRIMARY KEY); ALTER TABLE entry ADD x int REFERENCES x; TRUNCATE log; TABLE log'), '',
-	'a new table does not count as truncated');
+$db->do("$function 'BEGIN TRUNCATE pin; RETURN NULL; END';"
+	. ' CREATE TRIGGER t BEFORE TRUNCATE ON feed EXECUTE FUNCTION f()');
+is(tried('TRUNCATE feed, log', $t->connect) . ' ' . outcome($db, 'TABLE log'), '0A000 1,1',
+	'... even if it loads the library, and a trigger runs another');
+$db->do('DROP FUNCTION f CASCADE');
+is(tried('CREATE TABLE x (id int PRIMARY KEY); TRUNCATE x; ALTER TABLE entry ADD x int REFERENCES x;'
+	. ' TRUNCATE log; TABLE log'), '', 'an empty table that TRUNCATE does not name is not checked');
 is(tried('ALTER TABLE file ADD FOREIGN KEY (entry) REFERENCES log'), 42809, 'a shared table has no keys');
 is(tried('CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)', $t->connect), '0A000',
 	'another owner is refused');
@@ -134,10 +139,14 @@ my $declare = "CREATE FOREIGN TABLE $late (id int NOT NULL, n int NOT NULL) SERV
 	. q{ OPTIONS (key 'id', family 'd', truncatable 'true', exclusive 'true', write_mode 'transaction')};
 my $refer = "CREATE TABLE tag (id int REFERENCES $late)";
 $db->do("SELECT htable_create_table('hbase', '$late', '[\"d\"]'); $declare; INSERT INTO $late VALUES (1, 1)");
-is(tried("$refer; ALTER TABLE $late RENAME TO x; TABLE x"), '1,1', 'a renamed table keeps the referenced rows');
+is(tried("$refer; ALTER FOREIGN TABLE $late RENAME TO x; ALTER FOREIGN TABLE x RENAME n TO m; TABLE x"), '1,1',
+	'a renamed table and column keep their values');
 is(tried("$refer; SAVEPOINT s; DROP TABLE tag; TRUNCATE $late"), '0A000', 'ROLLBACK TO could restore a new key');
 is(tried("$refer; DROP TABLE tag; TRUNCATE $late; TABLE $late"), '', '... but ROLLBACK cannot');
 $db->do($refer);
+is(tried("DROP TABLE tag; ALTER FOREIGN TABLE $late OPTIONS (SET family 'e');"
+	. qq{ SELECT htable_alter_family('hbase', '$late', 'alter', 'd', '{"TTL": 5}')}), '0A000',
+	'a former family gets no TTL while ROLLBACK could restore the key');
 for ([ "TRUNCATE $late", 1 ], [ "SET htable_fdw.write_mode = through; DELETE FROM $late", 1 ],
 	[ "DELETE FROM $late", 0 ])
 {
