@@ -29,6 +29,9 @@
 /* A seeking DISTINCT scan may always make as many reads as cost this fraction of reading all rows. */
 #define SEEK_BUDGET_SHARE_OF_FULL_SCAN			0.25
 
+/* With fewer rows, the rejections that source/seek.c always allows would exceed that fraction. */
+#define MIN_ROWS_FOR_TRIAL	(HTABLE_READ_COST_IN_ROWS * HTABLE_REVERSE_STEP_ROWS / SEEK_BUDGET_SHARE_OF_FULL_SCAN)
+
 /* Number of rows that is assumed for a LIMIT, OFFSET or rank whose value is unknown at plan time. */
 #define DEFAULT_ROWS_PER_GROUP		10
 
@@ -204,14 +207,9 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads * passes) +
 		all_rows * Min(groups * count * passes / matches, 1) +
 		steps_back * (is_guess ? Min(groups, TRIAL_SEEKS) : groups);
-	/* The seeks step backward over the rejected rows between the needed ones, until they may give up. */
-	if (rows->within.reversed && info->analyzed)
-	{
-		double		rejected = Min(groups * count / matches, 1) * Max(rows_read - matches, 0);
-
-		if (path->path.pathkeys == NIL)
-			rejected = Min(rejected, HTABLE_MAX_REJECTED_ROWS(rows_read));
-		path->path.total_cost += rejected * HTABLE_REVERSE_STEP_ROWS * info->row.read;
-	}
+	/* The steps backward over rejected rows are charged unless the scan can give up on them early. */
+	if (rows->within.reversed && info->analyzed && (path->path.pathkeys != NIL || rows_read < MIN_ROWS_FOR_TRIAL))
+		path->path.total_cost += Min(groups * count / matches, 1) * Max(rows_read - matches, 0) *
+			HTABLE_REVERSE_STEP_ROWS * info->row.read;
 	path->path.rows = Min(path->path.rows, clamp_row_est(most_groups * count * passes));
 }

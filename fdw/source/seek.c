@@ -32,6 +32,9 @@
 /* Groups are too small for seeking if the rows that cost as much as one seek belong to this many. */
 #define MIN_SMALL_GROUPS	3
 
+/* Share of the rows that a reversed pass may reject.  That costs about a quarter of a filtered forward scan. */
+#define MAX_SHARE_OF_REJECTED_ROWS	0.005
+
 /* Steps backward that cost as much as one more read.  Each needed row also allows this many rejections. */
 #define SPARE_ROWS	(HTABLE_READ_COST_IN_ROWS / HTABLE_REVERSE_STEP_ROWS)
 
@@ -472,7 +475,7 @@ begin_counting_rejections(SeekStage *seek, const List *planned)
 		(charge == NULL || rows <= charge(0));
 
 	seek->counting = counts ? way_to_count_rejections(seek) : NOTHING_IS_HIDDEN;
-	seek->rejections_left = counts ? HTABLE_MAX_REJECTED_ROWS(rows) : PG_INT64_MAX / 2;
+	seek->rejections_left = counts ? MAX_SHARE_OF_REJECTED_ROWS * rows + HTABLE_READ_COST_IN_ROWS : PG_INT64_MAX / 2;
 	seek->rejected = 0;
 }
 
