@@ -387,8 +387,6 @@ verify_key(const Node *stmt, const HtableForeignKey *key, Oid relid)
 
 	if (reason != NULL)
 		htable_refuse_key(key->name, reason);
-	if (is_in_hbase(relid) && htable_migrate_get_option(htable_key_storage(relid), 0, "exclusive") == NULL)
-		htable_refuse_key(key->name, "The foreign table itself must have the option \"exclusive\".");
 	if (ConstraintNameIsUsed(CONSTRAINT_RELATION, key->from.relid, key->name))
 		htable_claim_key_name(key->from.relid, key->name);
 	if (relid == key->to.relid && !htable_key_has_unique_index(key, ""))

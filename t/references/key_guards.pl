@@ -93,8 +93,6 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 		map {"SET htable_fdw.write_mode = $_; INSERT INTO entry VALUES (500, 9)"} qw(through bulk)),
 	map({ [ "$_; $orphan", 23503 ] } 'ALTER TABLE file DISABLE TRIGGER USER', 'ALTER TABLE file ALTER entry TYPE int8',
 		'ALTER TABLE entry RENAME TO x; ALTER TABLE x RENAME id TO k', "RESET ROLE; ALTER TABLE file OWNER TO $user"),
-	[ q{RESET ROLE; ALTER SERVER hbase OPTIONS (exclusive 'true'); ALTER FOREIGN TABLE entry OPTIONS (DROP exclusive)},
-		'0A000' ],
 	[ 'ALTER TABLE file ALTER entry TYPE int USING entry + 1', 23503 ],
 	[ 'ALTER TABLE file ADD e int DEFAULT 999 REFERENCES entry', 23503 ],
 	[ "$function 'BEGIN NEW.feed = 9; RETURN NEW; END'; CREATE TRIGGER t BEFORE UPDATE ON entry FOR EACH ROW
