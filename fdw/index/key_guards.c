@@ -181,10 +181,15 @@ htable_keys_before_family_loss(HtableConnection *connection, const char *table_n
 	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, false, true))
 	{
 		table_close(table_open(lfirst_oid(lc), AccessShareLock), NoLock);
-		/* A key that a rollback restores may have had other families. */
-		if (htable_mapping_reads_family(htable_mapping_make(lfirst_oid(lc)), family) ||
-			read_triggers(lfirst_oid(lc), HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
+		if (htable_mapping_reads_family(htable_mapping_make(lfirst_oid(lc)), family))
 			refuse_bypass(lfirst_oid(lc), NULL, "Rows would be removed without the checks and actions of a DELETE.");
+		if (read_triggers(lfirst_oid(lc), HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot remove cells of HBase table \"%s\" after a change of its foreign keys",
+							htable_host_text(table_name)),
+					 errdetail("ROLLBACK could restore a key that needs the column family."),
+					 errhint("End the transaction first.")));
 	}
 }
 

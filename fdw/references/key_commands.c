@@ -31,6 +31,7 @@ typedef struct Command
 	List	   *new_columns;	/* The names of added columns that show no existing cells. */
 	List	   *retyped;		/* The HtableForeignKeys that ALTER COLUMN TYPE has dropped. */
 	List	   *validated;		/* The names of VALIDATE CONSTRAINT. */
+	HtableMapping *before;		/* The former declaration of an altered foreign table that has keys. */
 } Command;
 
 /* The Commands in TopTransactionContext, with the innermost statement's last. */
@@ -191,6 +192,9 @@ begin_alter_table(Command *command, AlterTableStmt *stmt)
 	if (!OidIsValid(command->relid = AlterTableLookupRelation(stmt, AlterTableGetLockLevel(stmt->cmds))))
 		return;
 	command->is_in_hbase = is_in_hbase(command->relid);
+	if (htable_is_hbase_foreign_table(command->relid) && htable_keys_of_table(command->relid) != NIL &&
+		htable_mapping_try(command->relid) != NULL)
+		command->before = htable_mapping_read(command->relid);
 	foreach(lc, stmt->cmds)
 	{
 		if (take_subcommand(command, lfirst(lc), stmt->objtype == OBJECT_FOREIGN_TABLE))
@@ -219,7 +223,7 @@ begin_command(Node *stmt)
 	else if (IsA(stmt, CreateStmt) || IsA(stmt, CreateForeignTableStmt))
 		begin_create_table(&command, (CreateStmt *) stmt);
 	MemoryContextSwitchTo(TopTransactionContext);
-	if (command.constraints != NIL || command.retyped != NIL || command.validated != NIL)
+	if (command.constraints != NIL || command.retyped != NIL || command.validated != NIL || command.before != NULL)
 		commands = lappend(commands, memcpy(palloc_object(Command), &command, sizeof(Command)));
 	MemoryContextSwitchTo(caller);
 }
@@ -290,6 +294,36 @@ add_constraint(const Command *command, const Constraint *constraint)
 		htable_validate_key(key);
 }
 
+static bool
+reads_all_families_of(const HtableMapping *table, const HtableMapping *other)
+{
+	bool		reads_all = table->nfamilies == 0 || other->nfamilies > 0;
+
+	for (int i = 0; i < other->nfamilies; i++)
+		reads_all &= htable_mapping_reads_family(table, other->families[i]);
+	return reads_all;
+}
+
+/* A row exists if it has a cell in a declared family.  So a lost family may hide rows, and a new one may show more. */
+static void
+check_changed_families(const HtableMapping *before)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_keys_of_table(before->relid))
+	{
+		const HtableForeignKey *key = lfirst(lc);
+		const HtableMapping *after = htable_mapping_make(before->relid);
+
+		if (!reads_all_families_of(after, before))
+			htable_refuse_key(key->name, "The table would lose a column family, and the rows that have no other. "
+							  "ALTER TABLE ... DROP COLUMN keeps the family.");
+		if (!reads_all_families_of(before, after) && key->is_valid &&
+			htable_key_storage(key->from.relid) == before->relid)
+			htable_validate_key(key);
+	}
+}
+
 static void
 end_command(Command *command)
 {
@@ -308,6 +342,8 @@ end_command(Command *command)
 		if (((HtableForeignKey *) lfirst(lc))->is_valid)
 			htable_validate_key(lfirst(lc));
 	}
+	if (command->before != NULL)
+		check_changed_families(command->before);
 	foreach(lc, command->constraints)
 		add_constraint(command, lfirst(lc));
 	foreach(lc, command->validated)

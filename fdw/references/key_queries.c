@@ -15,6 +15,7 @@
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
@@ -510,6 +511,8 @@ List	  **htable_truncated_tables = NULL;
 void
 htable_check_keys_within_truncate(const List *foreign_tables)
 {
+	/* A trigger may be running within another TRUNCATE. */
+	bool		knows_all = htable_truncated_tables != NULL && DatumGetInt32(OidFunctionCall0(F_PG_TRIGGER_DEPTH)) == 0;
 	ListCell   *lc;
 
 	foreach(lc, htable_keys_of_table(InvalidOid))
@@ -523,7 +526,7 @@ htable_check_keys_within_truncate(const List *foreign_tables)
 			continue;
 		rel = table_open(referenced, NoLock);
 		needs_check = RelationGetNumberOfBlocks(rel) == 0 &&
-			(htable_truncated_tables == NULL || list_member_oid(*htable_truncated_tables, referenced));
+			(!knows_all || list_member_oid(*htable_truncated_tables, referenced));
 		table_close(rel, NoLock);
 		for (int i = 0; i < list_length(foreign_tables); i++)
 			needs_check &= ((Relation) list_nth(foreign_tables, i))->rd_id != htable_key_storage(key->from.relid);

@@ -123,6 +123,9 @@ $db->do("$function 'BEGIN TRUNCATE pin; RETURN NULL; END';"
 is(tried('TRUNCATE feed, log', $t->connect) . ' ' . outcome($db, 'TABLE log'), '0A000 1,1',
 	'... even if it loads the library, and a trigger runs another');
 $db->do('DROP FUNCTION f CASCADE');
+is(tried("$function 'BEGIN TRUNCATE log; RETURN NULL; END'; CREATE TRIGGER t AFTER TRUNCATE ON pin"
+	. ' EXECUTE FUNCTION f(); TRUNCATE pin, feed') . ' ' . outcome($db, 'TABLE log'), '0A000 1,1',
+	'... nor does its trigger');
 is(tried('CREATE TABLE x (id int PRIMARY KEY); TRUNCATE x; ALTER TABLE entry ADD x int REFERENCES x;'
 	. ' TRUNCATE log; TABLE log'), '', 'an empty table that TRUNCATE does not name is not checked');
 is(tried('ALTER TABLE file ADD FOREIGN KEY (entry) REFERENCES log'), 42809, 'a shared table has no keys');
@@ -151,7 +154,15 @@ for ([ "TRUNCATE $late", 1 ], [ "SET htable_fdw.write_mode = through; DELETE FRO
 	my $messages = messages_of($db, "BEGIN; DROP FOREIGN TABLE $late CASCADE; $declare; $_->[0]; ROLLBACK");
 	is(0 + $messages =~ /would restore foreign keys/, $_->[1], "the warning of a dropped table's keys: $_->[0]");
 }
-$db->do("DROP TABLE tag; DROP FOREIGN TABLE $late");
+my $add = "ALTER FOREIGN TABLE $late ADD b int OPTIONS (column 'e:b')";
+$db->do("SELECT htable_alter_family('hbase', '$late', 'add', 'e'); ALTER TABLE $late ALTER n DROP NOT NULL; $add;"
+	. " INSERT INTO $late VALUES (9, NULL, 9)");
+is(tried("ALTER FOREIGN TABLE $late $_"), '0A000', "no family is lost by $_")
+	for 'DROP b', q{ALTER b OPTIONS (SET column 'd:b')};
+is(tried("ALTER TABLE $late DROP b; SELECT id FROM $late"), 9, '... nor by ALTER TABLE');
+$db->do("DROP TABLE tag; ALTER FOREIGN TABLE $late DROP b; ALTER TABLE $late ADD FOREIGN KEY (id) REFERENCES feed");
+is(tried($add), 23503, 'the rows of a new family are checked');
+$db->do("DROP FOREIGN TABLE $late");
 
 # ---- roles and settings ----
 
