@@ -156,7 +156,8 @@ htable_keys_before_write(HtableConnection *connection, Relation rel, const char 
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false, mode != HTABLE_WRITE_TRANSACTION))
+	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false,
+								 mode != HTABLE_WRITE_TRANSACTION))
 		refuse_bypass(lfirst_oid(lc), rel,
 					  psprintf("Foreign table \"%s\" writes the same HBase table.", RelationGetRelationName(rel)));
 	if (mode != HTABLE_WRITE_TRANSACTION && rel->rd_rel->relhastriggers && has_keys(RelationGetRelid(rel), false))

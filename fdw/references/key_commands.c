@@ -297,10 +297,13 @@ add_constraint(const Command *command, const Constraint *constraint)
 static bool
 reads_all_families_of(const HtableMapping *table, const HtableMapping *other)
 {
+	Relation	rel = table_open(table->relid, NoLock);
 	bool		reads_all = table->nfamilies == 0 || other->nfamilies > 0;
 
 	for (int i = 0; i < other->nfamilies; i++)
-		reads_all &= htable_mapping_reads_family(table, other->families[i]);
+		reads_all &= htable_mapping_reads_family(table, other->families[i]) ||
+			htable_hbase_table_lacks_family(rel, other->families[i]);
+	table_close(rel, NoLock);
 	return reads_all;
 }
 
@@ -317,7 +320,7 @@ check_changed_families(const HtableMapping *before)
 
 		if (!reads_all_families_of(after, before))
 			htable_refuse_key(key->name, "The table would lose a column family, and the rows that have no other. "
-							  "ALTER TABLE ... DROP COLUMN keeps the family.");
+							  "Drop a column with ALTER TABLE, which keeps its family, or drop the key first.");
 		if (!reads_all_families_of(before, after) && key->is_valid &&
 			htable_key_storage(key->from.relid) == before->relid)
 			htable_validate_key(key);

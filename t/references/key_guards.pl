@@ -160,6 +160,8 @@ $db->do("SELECT htable_alter_family('hbase', '$late', 'add', 'e'); ALTER TABLE $
 is(tried("ALTER FOREIGN TABLE $late $_"), '0A000', "no family is lost by $_")
 	for 'DROP b', q{ALTER b OPTIONS (SET column 'd:b')};
 is(tried("ALTER TABLE $late DROP b; SELECT id FROM $late"), 9, '... nor by ALTER TABLE');
+is(tried("ALTER FOREIGN TABLE $late ADD z int OPTIONS (column 'typo:z'); ALTER FOREIGN TABLE $late DROP z;"
+	. " SELECT id FROM $late"), 9, 'a family that HBase lacks can be removed');
 $db->do("DROP TABLE tag; ALTER FOREIGN TABLE $late DROP b; ALTER TABLE $late ADD FOREIGN KEY (id) REFERENCES feed");
 is(tried($add), 23503, 'the rows of a new family are checked');
 $db->do("DROP FOREIGN TABLE $late");
