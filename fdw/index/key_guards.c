@@ -167,7 +167,7 @@ htable_keys_before_write(HtableConnection *connection, Relation rel, const char 
 void
 htable_keys_before_truncate(HtableConnection *connection, Relation rel)
 {
-	const char *table_name = htable_mapping_make(RelationGetRelid(rel))->table_name;
+	const char *table_name = htable_hbase_table_of(RelationGetRelid(rel));
 	ListCell   *lc;
 
 	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, true, true))

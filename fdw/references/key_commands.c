@@ -192,9 +192,8 @@ begin_alter_table(Command *command, AlterTableStmt *stmt)
 	if (!OidIsValid(command->relid = AlterTableLookupRelation(stmt, AlterTableGetLockLevel(stmt->cmds))))
 		return;
 	command->is_in_hbase = is_in_hbase(command->relid);
-	if (htable_is_hbase_foreign_table(command->relid) && htable_keys_of_table(command->relid) != NIL &&
-		htable_mapping_try(command->relid) != NULL)
-		command->before = htable_mapping_read(command->relid);
+	if (htable_is_hbase_foreign_table(command->relid) && htable_keys_of_table(command->relid) != NIL)
+		command->before = htable_mapping_try(command->relid);
 	foreach(lc, stmt->cmds)
 	{
 		if (take_subcommand(command, lfirst(lc), stmt->objtype == OBJECT_FOREIGN_TABLE))
@@ -311,18 +310,24 @@ reads_all_families_of(const HtableMapping *table, const HtableMapping *other)
 static void
 check_changed_families(const HtableMapping *before)
 {
+	List	   *keys = htable_keys_of_table(before->relid);
+	const HtableMapping *after;
 	ListCell   *lc;
 
-	foreach(lc, htable_keys_of_table(before->relid))
+	if (keys == NIL)
+		return;
+	after = htable_mapping_make(before->relid);
+	if (!reads_all_families_of(after, before))
+		htable_refuse_key(((const HtableForeignKey *) linitial(keys))->name,
+						  "The table would lose a column family, and the rows that have no other. "
+						  "Drop a column with ALTER TABLE, which keeps its family, or drop the key first.");
+	if (reads_all_families_of(before, after))
+		return;
+	foreach(lc, keys)
 	{
 		const HtableForeignKey *key = lfirst(lc);
-		const HtableMapping *after = htable_mapping_make(before->relid);
 
-		if (!reads_all_families_of(after, before))
-			htable_refuse_key(key->name, "The table would lose a column family, and the rows that have no other. "
-							  "Drop a column with ALTER TABLE, which keeps its family, or drop the key first.");
-		if (!reads_all_families_of(before, after) && key->is_valid &&
-			htable_key_storage(key->from.relid) == before->relid)
+		if (key->is_valid && htable_key_storage(key->from.relid) == before->relid)
 			htable_validate_key(key);
 	}
 }

@@ -18,7 +18,6 @@
 #include "catalog/pg_trigger.h"
 #include "commands/trigger.h"
 #include "storage/lmgr.h"
-#include "utils/fmgroids.h"
 #include "utils/memutils.h"
 #include "utils/portal.h"
 #include "utils/snapmgr.h"
@@ -480,7 +479,7 @@ queue_row(const TriggerData *data, const HtableKeyTrigger *trigger, int depth)
 	bool		updates = TRIGGER_FIRED_BY_UPDATE(data->tg_event);
 	TupleTableSlot *row = refers && updates ? data->tg_newslot : data->tg_trigslot;
 	EventKind	kind = refers ? NEW_REFERENCE : kind_of_removal(trigger->key, updates);
-	bool		has_user_triggers = has_user_after_triggers(rel);
+	bool		has_user_triggers;
 	Event	   *event;
 
 	if (updates && !update_changes(data, trigger->attnums))
@@ -505,6 +504,7 @@ queue_row(const TriggerData *data, const HtableKeyTrigger *trigger, int depth)
 		append_for_transaction(&xact.deferred, event);
 		return;
 	}
+	has_user_triggers = has_user_after_triggers(rel);
 	event->row_may_be_gone = has_user_triggers ||
 		(rel->rd_tableam != NULL && refers && !table_tuple_satisfies_snapshot(rel, row, SnapshotSelf));
 	append_for_transaction(&xact.queued, event);
@@ -516,7 +516,7 @@ Datum
 htable_check_foreign_key(PG_FUNCTION_ARGS)
 {
 	const TriggerData *data = (const TriggerData *) fcinfo->context;
-	int			depth = DatumGetInt32(OidFunctionCall0(F_PG_TRIGGER_DEPTH));
+	int			depth = htable_trigger_depth();
 	const HtableKeyTrigger *trigger;
 	const HtableForeignKey *key;
 

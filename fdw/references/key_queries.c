@@ -15,7 +15,6 @@
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
-#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
@@ -512,7 +511,7 @@ void
 htable_check_keys_within_truncate(const List *foreign_tables)
 {
 	/* A trigger may be running within another TRUNCATE. */
-	bool		knows_all = htable_truncated_tables != NULL && DatumGetInt32(OidFunctionCall0(F_PG_TRIGGER_DEPTH)) == 0;
+	bool		knows_all = htable_truncated_tables != NULL && htable_trigger_depth() == 0;
 	ListCell   *lc;
 
 	foreach(lc, htable_keys_of_table(InvalidOid))
