@@ -168,6 +168,17 @@ refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
 		htable_refuse_bypass_of_indexes(relid, "Rows would lose cells without getting new entries.", "Drop the indexes first.");
 }
 
+/* A column may be declared before its family exists. */
+static void
+refuse_new_ttl_with_foreign_keys(FunctionCallInfo fcinfo, rc_bytes family)
+{
+	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+
+	htable_keys_before_family_loss(connection, table_name, family);
+	htable_session_release_owned(connection);
+}
+
 static void
 warn_of_foreign_keys(FunctionCallInfo fcinfo)
 {
@@ -463,13 +474,18 @@ htable_alter_family(PG_FUNCTION_ARGS)
 		refuse_with_index(fcinfo, "It would keep the values of the dropped family.");
 		refuse_with_own_index(fcinfo, wanted.family->name);
 	}
-	for (size_t i = 0; i < wanted.family->nattributes && wanted.change == RC_FAMILY_ALTER; i++)
+	for (size_t i = 0; i < wanted.family->nattributes; i++)
 	{
 		if (!rc_bytes_equal(wanted.family->attributes[i].name, htable_text_bytes("TTL")))
 			continue;
-		refuse_with_index(fcinfo, "Its entries and their rows would expire at different times.");
-		if (atoi((const char *) wanted.family->attributes[i].value.data) != RC_TTL_FOREVER)
+		if (wanted.change == RC_FAMILY_ALTER)
+			refuse_with_index(fcinfo, "Its entries and their rows would expire at different times.");
+		if (atoi((const char *) wanted.family->attributes[i].value.data) == RC_TTL_FOREVER)
+			continue;
+		if (wanted.change == RC_FAMILY_ALTER)
 			refuse_with_own_index(fcinfo, wanted.family->name);
+		else
+			refuse_new_ttl_with_foreign_keys(fcinfo, wanted.family->name);
 	}
 	how.removes_rows = wanted.change == RC_FAMILY_DROP;
 	how.family = wanted.family->name;

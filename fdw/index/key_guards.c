@@ -151,17 +151,35 @@ tables_with_keys(HtableConnection *connection, const char *table_name, Oid excep
 	return found;
 }
 
+static bool
+is_referenced(Relation rel)
+{
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		const char *name = rel->trigdesc->triggers[i].tgname;
+
+		if (htable_is_key_trigger(name) && strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0)
+			return true;
+	}
+	return false;
+}
+
 void
-htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name, HtableWriteMode mode)
+htable_keys_before_write(HtableConnection *connection, Relation rel, const HtableMapping *table, HtableWriteMode mode)
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false,
+	foreach(lc, tables_with_keys(connection, table->table_name, RelationGetRelid(rel), false,
 								 mode != HTABLE_WRITE_TRANSACTION))
 		refuse_bypass(lfirst_oid(lc), rel,
 					  psprintf("Foreign table \"%s\" writes the same HBase table.", RelationGetRelationName(rel)));
 	if (mode != HTABLE_WRITE_TRANSACTION && rel->rd_rel->relhastriggers && has_keys(RelationGetRelid(rel), false))
 		refuse_bypass(RelationGetRelid(rel), rel, "Only write mode \"transaction\" can undo a violation.");
+	if (is_referenced(rel) && htable_why_written_cells_expire(connection, table) != NULL)
+		ereport(WARNING,
+				(errmsg("a column family of referenced foreign table \"%s\" has a TTL", table->relname),
+				 errdetail("Its rows expire without the checks and actions of foreign keys."),
+				 errhint("Remove the TTL, then run ALTER TABLE ... VALIDATE CONSTRAINT.")));
 }
 
 void

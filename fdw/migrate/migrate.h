@@ -141,9 +141,6 @@ extern Oid	htable_migrate_role_for_reading(Relation rel, Oid serverid);
 
 /* ---- migrate_cells.c ---- */
 
-/* Does HBase confirm that the table lacks the family?  Users drop a column of such a family to fix the declaration. */
-extern bool htable_hbase_table_lacks_family(Relation rel, rc_bytes family);
-
 /* After a rename, these set options so that the table or column keeps its HBase table, file field or cell. */
 extern void htable_keep_hbase_table_after_rename(Oid relid, const char *old_name);
 extern void htable_keep_file_field_after_rename(Oid relid, AttrNumber attnum, const char *old_name);

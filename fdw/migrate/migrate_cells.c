@@ -259,12 +259,13 @@ check_column_may_be_dropped(const HtableMigration *migration, const char *name, 
 													 "bytes without the column, use ALTER FOREIGN TABLE."))));
 }
 
-bool
-htable_hbase_table_lacks_family(Relation rel, rc_bytes family)
+/* Does HBase confirm that the table lacks the family?  Users drop a column of such a family to fix the declaration. */
+static bool
+hbase_table_lacks_family(const HtableMigration *migration, rc_bytes family)
 {
-	const HtableMapping *mapping = htable_mapping_try(RelationGetRelid(rel));
-	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(rel));
-	Oid			userid = htable_migrate_role_for_reading(rel, serverid);
+	const HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
+	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(migration->rel));
+	Oid			userid = htable_migrate_role_for_reading(migration->rel, serverid);
 	HtableConnection *connection;
 	const HtableFamilies *families;
 	rc_error	ignored;
@@ -303,8 +304,7 @@ keep_dropped_family_declared(const HtableMigration *migration, const char *cell_
 		if (rc_bytes_equal(htable_option_bytes(lfirst(lc)), family))
 			return;
 	}
-	if ((default_family != NULL && strcmp(default_family, name) == 0) ||
-		!htable_hbase_table_lacks_family(migration->rel, family))
+	if ((default_family != NULL && strcmp(default_family, name) == 0) || !hbase_table_lacks_family(migration, family))
 		append_to_list_option(relid, "extra_families", name);
 }
 

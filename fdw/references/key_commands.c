@@ -293,35 +293,13 @@ add_constraint(const Command *command, const Constraint *constraint)
 		htable_validate_key(key);
 }
 
-static bool
-reads_all_families_of(const HtableMapping *table, const HtableMapping *other)
-{
-	Relation	rel = table_open(table->relid, NoLock);
-	bool		reads_all = table->nfamilies == 0 || other->nfamilies > 0;
-
-	for (int i = 0; i < other->nfamilies; i++)
-		reads_all &= htable_mapping_reads_family(table, other->families[i]) ||
-			htable_hbase_table_lacks_family(rel, other->families[i]);
-	table_close(rel, NoLock);
-	return reads_all;
-}
-
-/* A row exists if it has a cell in a declared family.  So a lost family may hide rows, and a new one may show more. */
 static void
-check_changed_families(const HtableMapping *before)
+check_redeclared_table(const HtableMapping *before)
 {
 	List	   *keys = htable_keys_of_table(before->relid);
-	const HtableMapping *after;
 	ListCell   *lc;
 
-	if (keys == NIL)
-		return;
-	after = htable_mapping_make(before->relid);
-	if (!reads_all_families_of(after, before))
-		htable_refuse_key(((const HtableForeignKey *) linitial(keys))->name,
-						  "The table would lose a column family, and the rows that have no other. "
-						  "Drop a column with ALTER TABLE, which keeps its family, or drop the key first.");
-	if (reads_all_families_of(before, after))
+	if (keys == NIL || !htable_check_changed_families(before, ((const HtableForeignKey *) linitial(keys))->name))
 		return;
 	foreach(lc, keys)
 	{
@@ -351,7 +329,7 @@ end_command(Command *command)
 			htable_validate_key(lfirst(lc));
 	}
 	if (command->before != NULL)
-		check_changed_families(command->before);
+		check_redeclared_table(command->before);
 	foreach(lc, command->constraints)
 		add_constraint(command, lfirst(lc));
 	foreach(lc, command->validated)
@@ -487,7 +465,7 @@ reinterprets_key(const AlterTableStmt *stmt, const AlterTableCmd *sub, Oid relid
 {
 	return htable_key_storage(end->relid) == relid &&
 		(sub->subtype == AT_GenericOptions ?
-		 htable_statement_sets_named_option(stmt, "table_name, family, extra_families, key, key_prefix, "
+		 htable_statement_sets_named_option(stmt, "table_name, family, key, key_prefix, "
 											"salt_buckets, encoding, null, row_marker, schema") :
 		 (sub->subtype == AT_AlterColumnGenericOptions || compat_is_set_expression_command(sub)) &&
 		 list_member(end->columns, makeString(sub->name)));

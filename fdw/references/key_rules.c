@@ -305,15 +305,67 @@ htable_key_of_constraint(Oid from, Oid to, const Constraint *constraint)
 	return key;
 }
 
+static HtableConnection *
+connect_as_owner(const HtableMapping *table)
+{
+	return htable_session_hold(htable_session_acquire(table->serverid, htable_check_caller_owns_table(table->relid)));
+}
+
+static const HtableFamilies *
+fetch_families(HtableConnection *connection, const HtableMapping *table)
+{
+	rc_error	err;
+	const HtableFamilies *families = htable_families_now(connection, table->table_name, 0, &err);
+
+	if (families == NULL)
+		htable_raise(connection, table->table_name, &err);
+	return families;
+}
+
+static bool
+declare_same_families(const HtableMapping *a, const HtableMapping *b)
+{
+	bool		are_same = a->nfamilies == b->nfamilies;
+
+	for (int i = 0; are_same && i < b->nfamilies; i++)
+		are_same = htable_mapping_reads_family(a, b->families[i]);
+	return are_same;
+}
+
+/* A row exists if it has a cell in a declared family.  So a lost family may hide rows, and a new one may show more. */
+bool
+htable_check_changed_families(const HtableMapping *before, const char *key_name)
+{
+	const HtableMapping *after = htable_mapping_make(before->relid);
+	const HtableFamilies *families;
+	bool		has_new_family = false;
+
+	if (declare_same_families(before, after))
+		return false;
+	families = fetch_families(connect_as_owner(after), after);
+	for (int i = 0; i < families->n; i++)
+	{
+		const HtableFamily *family = &families->families[i];
+		bool		is_read = htable_mapping_reads_family(after, family->name);
+
+		if (is_read == htable_mapping_reads_family(before, family->name))
+			continue;
+		if (!is_read)
+			htable_refuse_key(key_name, "The table would lose a column family, and the rows that have no other. "
+							  "Drop a column with ALTER TABLE, which keeps its family, or drop the key first.");
+		if (family->ttl != RC_TTL_FOREVER)
+			htable_refuse_key(key_name, "The table would gain a column family that has a TTL.");
+		has_new_family = true;
+	}
+	return has_new_family;
+}
+
 /* Returns why the HBase table can have no key, or NULL.  Writers through other foreign tables are waited for. */
 static const char *
 prepare_hbase_table(Oid relid)
 {
 	const HtableMapping *table = htable_mapping_make(relid);
-	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid,
-																			  htable_check_caller_owns_table(relid)));
-	const HtableFamilies *families;
-	rc_error	err;
+	HtableConnection *connection = connect_as_owner(table);
 	ListCell   *lc;
 
 	foreach(lc, htable_foreign_tables_naming(table->serverid, table->table_name))
@@ -323,9 +375,7 @@ prepare_hbase_table(Oid relid)
 	}
 	if (htable_may_be_phoenix_table(table) && htable_phoenix_definition(connection, table->table_name, NULL) != NULL)
 		return psprintf("Apache Phoenix has table \"%s\".", table->relname);
-	if ((families = htable_families_now(connection, table->table_name, 0, &err)) == NULL)
-		htable_raise(connection, table->table_name, &err);
-	return htable_why_cells_expire(table, families) != NULL ?
+	return htable_why_cells_expire(table, fetch_families(connection, table)) != NULL ?
 		psprintf("A column family of table \"%s\" has a TTL.", table->relname) : NULL;
 }
 

@@ -146,6 +146,9 @@ extern bool htable_key_has_unique_index(const HtableForeignKey *key, const char 
 /* Raises 42710 if the table has a constraint or key of this name. */
 extern void htable_claim_key_name(Oid relid, const char *name);
 
+/* Raises 0A000 if an altered table has lost a column family, or gained one with a TTL.  Has it gained any other? */
+extern bool htable_check_changed_families(const HtableMapping *before, const char *key_name);
+
 /* Checks and stores a key, without reading rows.  The constraint is NULL if the key has been stored before. */
 extern void htable_add_key(const HtableForeignKey *key, const Constraint *constraint);
 

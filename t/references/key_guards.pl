@@ -162,9 +162,31 @@ is(tried("ALTER FOREIGN TABLE $late $_"), '0A000', "no family is lost by $_")
 is(tried("ALTER TABLE $late DROP b; SELECT id FROM $late"), 9, '... nor by ALTER TABLE');
 is(tried("ALTER FOREIGN TABLE $late ADD z int OPTIONS (column 'typo:z'); ALTER FOREIGN TABLE $late DROP z;"
 	. " SELECT id FROM $late"), 9, 'a family that HBase lacks can be removed');
+is(tried("ALTER FOREIGN TABLE $late OPTIONS (extra_families 'typo');"
+	. " ALTER FOREIGN TABLE $late OPTIONS (DROP extra_families); SELECT id FROM $late"), 9, '... from the option, too');
+is(tried("ALTER TABLE $late DROP b; ALTER FOREIGN TABLE $late OPTIONS (DROP extra_families)"), '0A000',
+	'... unlike one that exists');
+my $add_column = "ALTER FOREIGN TABLE $late ADD c int OPTIONS (column 'f:c')";
+my $add_family = qq{SELECT htable_alter_family('hbase', '$late', 'add', 'f', '{"TTL": 5}')};
+is(tried("$add_column; $add_family"), '0A000', 'a declared family is not created with a TTL');
+$db->do($add_family);
+is(tried($_), '0A000', 'a family with a TTL is not declared')
+	for $add_column, "ALTER FOREIGN TABLE $late OPTIONS (extra_families 'f')";
+
+# The extension in another database does not know of the keys.
+my $elsewhere = HTableTest->begin('key_guards_elsewhere');
+for ([ 1000000, 1 ], [ 2147483647, 0 ])
+{
+	$elsewhere->connect->do(qq{SELECT htable_alter_family('hbase', '$late', 'alter', 'd', '{"TTL": $_->[0]}')});
+	is(0 + messages_of($t->connect, "UPDATE $late SET b = 9") =~ /has a TTL/, $_->[1],
+		"the warning of a TTL that was set elsewhere: $_->[0]");
+}
+$elsewhere->finish;
 $db->do("DROP TABLE tag; ALTER FOREIGN TABLE $late DROP b; ALTER TABLE $late ADD FOREIGN KEY (id) REFERENCES feed");
 is(tried($add), 23503, 'the rows of a new family are checked');
 $db->do("DROP FOREIGN TABLE $late");
+is(tried("CREATE FOREIGN TABLE $late (n int) SERVER hbase OPTIONS (truncatable 'true'); TRUNCATE $late; SELECT 1"), 1,
+	'TRUNCATE of a table without keys needs no valid columns');
 
 # ---- roles and settings ----
 
