@@ -25,29 +25,24 @@ htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *famili
 	return NULL;
 }
 
-const char *
-htable_why_written_cells_expire(HtableConnection *connection, const HtableMapping *table)
+static void
+refuse_expiring_cells(HtableConnection *connection, const HtableMapping *table)
 {
 	rc_error	ignored;
-	const char *reason;
+	const char *reason = htable_why_cells_expire(table, htable_families_learn(connection, table->table_name,
+																			  DESCRIBE_FAMILIES_TIMEOUT_MS, &ignored));
 
-	if (!htable_table_may_have_ttl(connection, table->table_name))
-		return NULL;
-	reason = htable_why_cells_expire(table, htable_families_learn(connection, table->table_name,
-																  DESCRIBE_FAMILIES_TIMEOUT_MS, &ignored));
-	if (reason != NULL)
-		htable_families_forget(connection, table->table_name);
-	return reason;
+	if (reason == NULL)
+		return;
+	htable_families_forget(connection, table->table_name);
+	htable_refuse_bypass_of_indexes(table->relid, reason, "Drop the indexes, or remove the TTL and run REINDEX.");
 }
 
 static void
 check_hbase_table(HtableIndexSet *set)
 {
-	const char *reason = htable_why_written_cells_expire(set->connection, set->table);
-
-	if (reason != NULL)
-		htable_refuse_bypass_of_indexes(set->table->relid, reason,
-										"Drop the indexes, or remove the TTL and run REINDEX.");
+	if (htable_table_may_have_ttl(set->connection, set->table->table_name))
+		refuse_expiring_cells(set->connection, set->table);
 	htable_check_read_permissions(set->connection, set->table, true);
 	set->table_is_checked = true;
 }

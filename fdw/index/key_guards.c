@@ -2,7 +2,7 @@
  * key_guards.c
  *		Keeps rows from changing without the triggers of their foreign keys (references/references.h).
  *
- * Not noticed, as for indexes: other databases and programs, and a TTL that they set.
+ * Not noticed, as for indexes: other databases and programs.  A TTL that they set gives a warning (key_rules.c).
  */
 #include "maintain.h"
 
@@ -151,35 +151,17 @@ tables_with_keys(HtableConnection *connection, const char *table_name, Oid excep
 	return found;
 }
 
-static bool
-is_referenced(Relation rel)
-{
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-	{
-		const char *name = rel->trigdesc->triggers[i].tgname;
-
-		if (htable_is_key_trigger(name) && strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0)
-			return true;
-	}
-	return false;
-}
-
 void
-htable_keys_before_write(HtableConnection *connection, Relation rel, const HtableMapping *table, HtableWriteMode mode)
+htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name, HtableWriteMode mode)
 {
 	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, table->table_name, RelationGetRelid(rel), false,
+	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false,
 								 mode != HTABLE_WRITE_TRANSACTION))
 		refuse_bypass(lfirst_oid(lc), rel,
 					  psprintf("Foreign table \"%s\" writes the same HBase table.", RelationGetRelationName(rel)));
 	if (mode != HTABLE_WRITE_TRANSACTION && rel->rd_rel->relhastriggers && has_keys(RelationGetRelid(rel), false))
 		refuse_bypass(RelationGetRelid(rel), rel, "Only write mode \"transaction\" can undo a violation.");
-	if (is_referenced(rel) && htable_why_written_cells_expire(connection, table) != NULL)
-		ereport(WARNING,
-				(errmsg("a column family of referenced foreign table \"%s\" has a TTL", table->relname),
-				 errdetail("Its rows expire without the checks and actions of foreign keys."),
-				 errhint("Remove the TTL, then run ALTER TABLE ... VALIDATE CONSTRAINT.")));
 }
 
 void
@@ -201,7 +183,7 @@ htable_keys_before_family_loss(HtableConnection *connection, const char *table_n
 	{
 		table_close(table_open(lfirst_oid(lc), AccessShareLock), NoLock);
 		if (htable_mapping_reads_family(htable_mapping_make(lfirst_oid(lc)), family))
-			refuse_bypass(lfirst_oid(lc), NULL, "Rows would be removed without the checks and actions of a DELETE.");
+			refuse_bypass(lfirst_oid(lc), NULL, "A TTL or the loss of a column family removes rows without checks.");
 		if (read_triggers(lfirst_oid(lc), HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

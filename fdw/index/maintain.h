@@ -196,7 +196,7 @@ extern bool htable_is_key_trigger(const char *name);
 extern List *htable_stored_key_triggers(Oid relid, const char *prefix);
 
 /* Raise 0A000 if foreign keys would not hold for a statement's writes, or after the removal of all rows or a family. */
-extern void htable_keys_before_write(HtableConnection *connection, Relation rel, const HtableMapping *table,
+extern void htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name,
 									 HtableWriteMode mode);
 extern void htable_keys_before_truncate(HtableConnection *connection, Relation rel);
 extern void htable_keys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family);
@@ -208,9 +208,6 @@ extern void htable_keys_before_drop(HtableConnection *connection, const char *ta
 
 /* Returns why cells of the table may expire, or NULL.  `families` may be NULL. */
 extern const char *htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families);
-
-/* The same from the cached families.  It returns NULL if the master is needed and does not answer soon. */
-extern const char *htable_why_written_cells_expire(HtableConnection *connection, const HtableMapping *table);
 
 /*
  * Returns the indexes that a writing statement must maintain, or NULL.  Raises 0A000 if it would bypass any.  For a

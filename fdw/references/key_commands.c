@@ -192,8 +192,11 @@ begin_alter_table(Command *command, AlterTableStmt *stmt)
 	if (!OidIsValid(command->relid = AlterTableLookupRelation(stmt, AlterTableGetLockLevel(stmt->cmds))))
 		return;
 	command->is_in_hbase = is_in_hbase(command->relid);
-	if (htable_is_hbase_foreign_table(command->relid) && htable_keys_of_table(command->relid) != NIL)
-		command->before = htable_mapping_try(command->relid);
+	if (command->is_in_hbase && htable_keys_of_table(command->relid) != NIL)
+	{
+		LockRelationOid(htable_key_storage(command->relid), AccessShareLock);
+		command->before = htable_mapping_try(htable_key_storage(command->relid));
+	}
 	foreach(lc, stmt->cmds)
 	{
 		if (take_subcommand(command, lfirst(lc), stmt->objtype == OBJECT_FOREIGN_TABLE))

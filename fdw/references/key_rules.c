@@ -322,6 +322,35 @@ fetch_families(HtableConnection *connection, const HtableMapping *table)
 	return families;
 }
 
+static const char *
+family_name(const HtableFamily *family)
+{
+	return htable_show_bytes((const char *) family->name.data, family->name.len);
+}
+
+void
+htable_warn_if_referenced_rows_expire(const HtableForeignKey *key)
+{
+	const HtableMapping *table = htable_mapping_make(htable_key_storage(key->to.relid));
+	HtableConnection *connection = htable_session_acquire(table->serverid, htable_key_owner(key->to.relid));
+	const HtableFamilies *families;
+
+	htable_session_own(connection);
+	families = htable_families_for_ttl_check(connection, table->table_name);
+	for (int i = 0; families != NULL && i < families->n; i++)
+	{
+		const HtableFamily *family = &families->families[i];
+
+		if (family->ttl != RC_TTL_FOREVER && htable_mapping_reads_family(table, family->name))
+			ereport(WARNING,
+					(errmsg("the rows that foreign key \"%s\" refers to expire without its checks", key->name),
+					 errdetail("Column family \"%s\" of foreign table \"%s\" has a TTL.", family_name(family),
+							   table->relname),
+					 errhint("Remove the TTL, then run ALTER TABLE ... VALIDATE CONSTRAINT.")));
+	}
+	htable_session_release_owned(connection);
+}
+
 static bool
 declare_same_families(const HtableMapping *a, const HtableMapping *b)
 {
@@ -351,10 +380,11 @@ htable_check_changed_families(const HtableMapping *before, const char *key_name)
 		if (is_read == htable_mapping_reads_family(before, family->name))
 			continue;
 		if (!is_read)
-			htable_refuse_key(key_name, "The table would lose a column family, and the rows that have no other. "
-							  "Drop a column with ALTER TABLE, which keeps its family, or drop the key first.");
+			htable_refuse_key(key_name, psprintf("The table would lose column family \"%s\", and the rows that have no "
+												 "other. Keep it in the option \"extra_families\", or drop the key "
+												 "first.", family_name(family)));
 		if (family->ttl != RC_TTL_FOREVER)
-			htable_refuse_key(key_name, "The table would gain a column family that has a TTL.");
+			htable_refuse_key(key_name, psprintf("Column family \"%s\" has a TTL.", family_name(family)));
 		has_new_family = true;
 	}
 	return has_new_family;

@@ -146,6 +146,9 @@ extern bool htable_key_has_unique_index(const HtableForeignKey *key, const char 
 /* Raises 42710 if the table has a constraint or key of this name. */
 extern void htable_claim_key_name(Oid relid, const char *name);
 
+/* Warns, at most once a minute, if the referenced table, which must be in HBase, has been given a TTL. */
+extern void htable_warn_if_referenced_rows_expire(const HtableForeignKey *key);
+
 /* Raises 0A000 if an altered table has lost a column family, or gained one with a TTL.  Has it gained any other? */
 extern bool htable_check_changed_families(const HtableMapping *before, const char *key_name);
 

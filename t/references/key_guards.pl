@@ -175,16 +175,23 @@ is(tried($_), '0A000', 'a family with a TTL is not declared')
 
 # The extension in another database does not know of the keys.
 my $elsewhere = HTableTest->begin('key_guards_elsewhere');
-for ([ 1000000, 1 ], [ 2147483647, 0 ])
+my $preloaded = outcome($db, 'SHOW shared_preload_libraries') =~ /htable_fdw/;
+for ([ 2147483647, 0 ], [ 1000000, 1 ], [ 2147483647, 0 ])
 {
-	$elsewhere->connect->do(qq{SELECT htable_alter_family('hbase', '$late', 'alter', 'd', '{"TTL": $_->[0]}')});
-	is(0 + messages_of($t->connect, "UPDATE $late SET b = 9") =~ /has a TTL/, $_->[1],
-		"the warning of a TTL that was set elsewhere: $_->[0]");
+	my ($ttl, $warnings) = @$_;
+	$elsewhere->connect->do(qq{SELECT htable_alter_family('hbase', '$late', 'alter', 'd', '{"TTL": $ttl}')});
+	# Without shared memory, an old session would notice only after a minute.
+	my $messages = messages_of($preloaded ? $db : $t->connect, 'INSERT INTO tag VALUES (9);' x 3);
+	is(scalar(() = $messages =~ /expire without/g), $warnings, "warnings of the TTL $ttl, which was set elsewhere");
 }
 $elsewhere->finish;
 $db->do("DROP TABLE tag; ALTER FOREIGN TABLE $late DROP b; ALTER TABLE $late ADD FOREIGN KEY (id) REFERENCES feed");
 is(tried($add), 23503, 'the rows of a new family are checked');
 $db->do("DROP FOREIGN TABLE $late");
+my $with_parent = $declare =~ s/family 'd'/family 'f'/r =~ s/n int NOT NULL/n int OPTIONS (column 'd:n')/r;
+$db->do("$with_parent; SELECT htable_add_parent('$late'); $refer");
+like(fields_of("ALTER TABLE $late ADD c int"), qr/^0A000.*has a TTL/s, 'a parent declares no family with a TTL');
+$db->do("DROP TABLE tag, $late");
 is(tried("CREATE FOREIGN TABLE $late (n int) SERVER hbase OPTIONS (truncatable 'true'); TRUNCATE $late; SELECT 1"), 1,
 	'TRUNCATE of a table without keys needs no valid columns');
 
