@@ -2,7 +2,7 @@
  * key_guards.c
  *		Keeps rows from changing without the triggers of their foreign keys (references/references.h).
  *
- * Not noticed, as for indexes: other databases and programs.  A TTL that they set gives a warning (key_rules.c).
+ * Not noticed, as for indexes: other databases and programs.  A TTL that they set may give a warning (key_rules.c).
  */
 #include "maintain.h"
 
@@ -187,8 +187,8 @@ htable_keys_before_family_loss(HtableConnection *connection, const char *table_n
 		if (read_triggers(lfirst_oid(lc), HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot remove cells of HBase table \"%s\" after a change of its foreign keys",
-							htable_host_text(table_name)),
+					 errmsg("cannot drop a family or set a TTL in HBase table \"%s\" after a change of its "
+							"foreign keys", htable_host_text(table_name)),
 					 errdetail("ROLLBACK could restore a key that needs the column family."),
 					 errhint("End the transaction first.")));
 	}

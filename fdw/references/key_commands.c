@@ -343,6 +343,9 @@ end_command(Command *command)
 			continue;
 		/* Even a valid key is checked, since a restore sets only its local table back. */
 		LockRelationOid(key->to.relid, RowShareLock);
+		LockRelationOid(htable_key_storage(key->to.relid), AccessShareLock);
+		if (is_in_hbase(key->to.relid))
+			htable_warn_if_referenced_rows_expire(key, true);
 		htable_validate_key(key);
 		if (key->is_valid)
 			continue;

@@ -18,6 +18,9 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+/* Time limit for an answer of the master that can only lead to a warning. */
+#define TTL_CHECK_TIMEOUT_MS	1000
+
 void
 htable_refuse_key(const char *name, const char *reason)
 {
@@ -329,24 +332,25 @@ family_name(const HtableFamily *family)
 }
 
 void
-htable_warn_if_referenced_rows_expire(const HtableForeignKey *key)
+htable_warn_if_referenced_rows_expire(const HtableForeignKey *key, bool asks_master)
 {
 	const HtableMapping *table = htable_mapping_make(htable_key_storage(key->to.relid));
 	HtableConnection *connection = htable_session_acquire(table->serverid, htable_key_owner(key->to.relid));
-	const HtableFamilies *families;
+	const HtableFamilies *families = NULL;
 
 	htable_session_own(connection);
-	families = htable_families_for_ttl_check(connection, table->table_name);
+	if (asks_master || htable_ttl_check_is_due(connection, table->table_name))
+		families = htable_families_now(connection, table->table_name, TTL_CHECK_TIMEOUT_MS, &(rc_error) {0});
 	for (int i = 0; families != NULL && i < families->n; i++)
 	{
 		const HtableFamily *family = &families->families[i];
 
 		if (family->ttl != RC_TTL_FOREVER && htable_mapping_reads_family(table, family->name))
 			ereport(WARNING,
-					(errmsg("the rows that foreign key \"%s\" refers to expire without its checks", key->name),
-					 errdetail("Column family \"%s\" of foreign table \"%s\" has a TTL.", family_name(family),
-							   table->relname),
-					 errhint("Remove the TTL, then run ALTER TABLE ... VALIDATE CONSTRAINT.")));
+					(errmsg("rows of foreign table \"%s\" expire without the checks of foreign keys", table->relname),
+					 errdetail("Column family \"%s\" has a TTL.", family_name(family)),
+					 errhint("Remove the TTL, then validate all keys to the table. "
+							 "The view htable_foreign_keys lists them.")));
 	}
 	htable_session_release_owned(connection);
 }
@@ -381,8 +385,8 @@ htable_check_changed_families(const HtableMapping *before, const char *key_name)
 			continue;
 		if (!is_read)
 			htable_refuse_key(key_name, psprintf("The table would lose column family \"%s\", and the rows that have no "
-												 "other. Keep it in the option \"extra_families\", or drop the key "
-												 "first.", family_name(family)));
+												 "other. Drop the key first, or drop columns with ALTER TABLE, which "
+												 "keeps their families.", family_name(family)));
 		if (family->ttl != RC_TTL_FOREVER)
 			htable_refuse_key(key_name, psprintf("Column family \"%s\" has a TTL.", family_name(family)));
 		has_new_family = true;

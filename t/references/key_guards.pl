@@ -175,14 +175,12 @@ is(tried($_), '0A000', 'a family with a TTL is not declared')
 
 # The extension in another database does not know of the keys.
 my $elsewhere = HTableTest->begin('key_guards_elsewhere');
-my $preloaded = outcome($db, 'SHOW shared_preload_libraries') =~ /htable_fdw/;
-for ([ 2147483647, 0 ], [ 1000000, 1 ], [ 2147483647, 0 ])
+for ([ 1000000, 1 ], [ 2147483647, 0 ])
 {
 	my ($ttl, $warnings) = @$_;
 	$elsewhere->connect->do(qq{SELECT htable_alter_family('hbase', '$late', 'alter', 'd', '{"TTL": $ttl}')});
-	# Without shared memory, an old session would notice only after a minute.
-	my $messages = messages_of($preloaded ? $db : $t->connect, 'INSERT INTO tag VALUES (9);' x 3);
-	is(scalar(() = $messages =~ /expire without/g), $warnings, "warnings of the TTL $ttl, which was set elsewhere");
+	is(scalar(() = messages_of($db, $_) =~ /expire without/g), $warnings, "warnings of TTL $ttl, set elsewhere: $_")
+		for 'ALTER TABLE tag VALIDATE CONSTRAINT tag_id_fkey', 'INSERT INTO tag VALUES (9);' x 2;
 }
 $elsewhere->finish;
 $db->do("DROP TABLE tag; ALTER FOREIGN TABLE $late DROP b; ALTER TABLE $late ADD FOREIGN KEY (id) REFERENCES feed");
