@@ -2,7 +2,7 @@
  * key_guards.c
  *		Keeps rows from changing without the triggers of their foreign keys (references/references.h).
  *
- * Not noticed, as for indexes: other databases and programs.  A TTL that they set may give a warning (key_rules.c).
+ * Not noticed, as for indexes: other databases and programs.  VALIDATE CONSTRAINT warns of a TTL that they set.
  */
 #include "maintain.h"
 

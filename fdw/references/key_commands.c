@@ -345,7 +345,7 @@ end_command(Command *command)
 		LockRelationOid(key->to.relid, RowShareLock);
 		LockRelationOid(htable_key_storage(key->to.relid), AccessShareLock);
 		if (is_in_hbase(key->to.relid))
-			htable_warn_if_referenced_rows_expire(key, true);
+			htable_warn_if_referenced_rows_expire(key);
 		htable_validate_key(key);
 		if (key->is_valid)
 			continue;

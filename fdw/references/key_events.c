@@ -173,8 +173,6 @@ lock_referenced_rows(const EventGroup *group)
 		found = htable_run_key_query(group->trigger, HTABLE_KEY_LOCK_REFERENCED, group->rows,
 									 group->first->kind != NEW_REFERENCE);
 	} while (was_at_limit != htable_rowlock_limit_is_reached());
-	if (found > 0 && group->trigger->refers_to_hbase)
-		htable_warn_if_referenced_rows_expire(group->trigger->key, false);
 	return found >= list_length(group->rows);
 }
 

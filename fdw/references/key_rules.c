@@ -19,7 +19,7 @@
 #include "utils/typcache.h"
 
 /* Time limit for an answer of the master that can only lead to a warning. */
-#define TTL_CHECK_TIMEOUT_MS	1000
+#define TTL_CHECK_TIMEOUT_MS	5000
 
 void
 htable_refuse_key(const char *name, const char *reason)
@@ -332,15 +332,18 @@ family_name(const HtableFamily *family)
 }
 
 void
-htable_warn_if_referenced_rows_expire(const HtableForeignKey *key, bool asks_master)
+htable_warn_if_referenced_rows_expire(const HtableForeignKey *key)
 {
 	const HtableMapping *table = htable_mapping_make(htable_key_storage(key->to.relid));
 	HtableConnection *connection = htable_session_acquire(table->serverid, htable_key_owner(key->to.relid));
-	const HtableFamilies *families = NULL;
+	const HtableFamilies *families;
 
 	htable_session_own(connection);
-	if (asks_master || htable_ttl_check_is_due(connection, table->table_name))
-		families = htable_families_now(connection, table->table_name, TTL_CHECK_TIMEOUT_MS, &(rc_error) {0});
+	htable_families_forget_failure(connection, table->table_name);
+	families = htable_families_now(connection, table->table_name, TTL_CHECK_TIMEOUT_MS, &(rc_error) {0});
+	if (families == NULL)
+		ereport(NOTICE, (errmsg("could not check whether foreign table \"%s\" has a TTL", table->relname),
+						 errdetail("The master does not describe its HBase table.")));
 	for (int i = 0; families != NULL && i < families->n; i++)
 	{
 		const HtableFamily *family = &families->families[i];
@@ -349,7 +352,7 @@ htable_warn_if_referenced_rows_expire(const HtableForeignKey *key, bool asks_mas
 			ereport(WARNING,
 					(errmsg("rows of foreign table \"%s\" expire without the checks of foreign keys", table->relname),
 					 errdetail("Column family \"%s\" has a TTL.", family_name(family)),
-					 errhint("Remove the TTL, then validate all keys to the table. "
+					 errhint("Remove the TTL, run REINDEX if the table has indexes, and validate all keys to it. "
 							 "The view htable_foreign_keys lists them.")));
 	}
 	htable_session_release_owned(connection);

@@ -146,11 +146,8 @@ extern bool htable_key_has_unique_index(const HtableForeignKey *key, const char 
 /* Raises 42710 if the table has a constraint or key of this name. */
 extern void htable_claim_key_name(Oid relid, const char *name);
 
-/*
- * Warns if the referenced table, which must be in HBase and locked, has been given a TTL.  Without `asks_master`, it
- * warns at most once a minute, and sends an RPC only if an earlier statement has seen a TTL.
- */
-extern void htable_warn_if_referenced_rows_expire(const HtableForeignKey *key, bool asks_master);
+/* Asks the master, and warns if the referenced table, which must be in HBase and locked, has been given a TTL. */
+extern void htable_warn_if_referenced_rows_expire(const HtableForeignKey *key);
 
 /* Raises 0A000 if an altered table has lost a column family, or gained one with a TTL.  Has it gained any other? */
 extern bool htable_check_changed_families(const HtableMapping *before, const char *key_name);

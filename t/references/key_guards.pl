@@ -179,8 +179,8 @@ for ([ 1000000, 1 ], [ 2147483647, 0 ])
 {
 	my ($ttl, $warnings) = @$_;
 	$elsewhere->connect->do(qq{SELECT htable_alter_family('hbase', '$late', 'alter', 'd', '{"TTL": $ttl}')});
-	is(scalar(() = messages_of($db, $_) =~ /expire without/g), $warnings, "warnings of TTL $ttl, set elsewhere: $_")
-		for 'ALTER TABLE tag VALIDATE CONSTRAINT tag_id_fkey', 'INSERT INTO tag VALUES (9);' x 2;
+	is(0 + messages_of($db, 'ALTER TABLE tag VALIDATE CONSTRAINT tag_id_fkey') =~ /expire without/, $warnings,
+		"warnings of the TTL $ttl, which was set elsewhere");
 }
 $elsewhere->finish;
 $db->do("DROP TABLE tag; ALTER FOREIGN TABLE $late DROP b; ALTER TABLE $late ADD FOREIGN KEY (id) REFERENCES feed");
