@@ -115,6 +115,13 @@ compat_create_wait_event_set(int nevents)
 #endif
 }
 
+/* Makes a range that is not empty.  From 16 on, make_range can return its errors. */
+#if PG_VERSION_NUM >= 160000
+#define compat_make_range(type, lower, upper)	make_range(type, lower, upper, false, NULL)
+#else
+#define compat_make_range(type, lower, upper)	make_range(type, lower, upper, false)
+#endif
+
 /* Works as repalloc, but returns NULL when memory is short.  PostgreSQL has repalloc_extended from 16 on. */
 static inline void *
 compat_repalloc_no_oom(MemoryContext context, void *ptr, Size size)

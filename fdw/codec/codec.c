@@ -63,40 +63,6 @@ is_plain_type(Oid typid)
 	}
 }
 
-static bool
-row_contains_type(Oid typid, bool (*test) (Oid typid))
-{
-	TupleDesc	desc = lookup_rowtype_tupdesc(typid, -1);
-	bool		found = false;
-
-	for (int i = 0; i < desc->natts && !found; i++)
-	{
-		Form_pg_attribute att = TupleDescAttr(desc, i);
-
-		found = !att->attisdropped && htable_contains_type(att->atttypid, test);
-	}
-	ReleaseTupleDesc(desc);
-	return found;
-}
-
-bool
-htable_contains_type(Oid typid, bool (*test) (Oid typid))
-{
-	Oid			base = getBaseType(typid);
-	Oid			element = get_element_type(base);
-
-	check_stack_depth();
-	if (OidIsValid(element))
-		return htable_contains_type(element, test);
-	if (type_is_range(base))
-		return htable_contains_type(get_range_subtype(base), test);
-	if (type_is_multirange(base))
-		return htable_contains_type(get_multirange_range(base), test);
-	if (get_typtype(base) == TYPTYPE_COMPOSITE)
-		return row_contains_type(base, test);
-	return test(base);
-}
-
 static void
 refuse_type(Oid typid, HtableEncoding encoding, const char *column_name)
 {
@@ -249,6 +215,7 @@ set_io_functions(HtableCodecState *state, bool uses_io)
 	if (uses_io && !is_plain_type(state->base_type))
 	{
 		state->reads_settings = true;
+		state->has_inner_domain = htable_type_has_inner_domain(state->base_type);
 		state->reads_clock = htable_contains_type(state->base_type, is_clock_type);
 	}
 }
@@ -459,6 +426,7 @@ htable_codec_make(const HtableColumnOptions *options, Oid typid, int32 typmod,
 	state->base_type = getBaseTypeAndTypmod(typid, &state->base_typmod);
 	state->io_type = state->base_type;
 	state->context = CurrentMemoryContext;
+	state->is_checked_on_write = options->is_checked_on_write;
 	state->in_key = options->column != NULL && strcmp(options->column, ":key") == 0;
 	kind = kind_of(state, options, column_name);
 	if (kind == NULL || (!OidIsValid(kind->typid) && encoding != HTABLE_ENCODING_POSTGRES && htable_contains_type(typid, htable_is_session_type)))

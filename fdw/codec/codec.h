@@ -260,6 +260,9 @@ extern bool htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const c
 /* Returns bytes as text for a message: non-ASCII bytes are escaped, and long values truncated. */
 extern char *htable_show_bytes(const char *data, Size len);
 
+/* Returns all the bytes, with hexadecimal escapes for those that are not printable ASCII. */
+extern char *htable_escape_bytes(rc_bytes bytes, bool escapes_backslash);
+
 /*
  * Converts UTF-8 bytes to the database encoding.  Returns `data` itself or memory in
  * the current context, not zero-terminated.  Returns NULL and fills *bad if the bytes are

@@ -16,6 +16,7 @@
 #include "common/int.h"
 #include "datatype/timestamp.h"
 #include "mb/pg_wchar.h"
+#include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/bytea.h"
@@ -106,23 +107,29 @@ htable_bad_length(HtableBadValue *bad, Size len, int expected)
 }
 
 char *
-htable_show_bytes(const char *data, Size len)
+htable_escape_bytes(rc_bytes bytes, bool escapes_backslash)
 {
 	StringInfoData buf;
 
 	initStringInfo(&buf);
-	for (Size i = 0; i < Min(len, MAX_SHOWN); i++)
+	for (Size i = 0; i < bytes.len; i++)
 	{
-		unsigned char c = data[i];
+		unsigned char c = bytes.data[i];
 
-		if (c >= 0x20 && c < 0x7f)
+		if (c >= 0x20 && c < 0x7f && !(c == '\\' && escapes_backslash))
 			appendStringInfoChar(&buf, c);
 		else
 			appendStringInfo(&buf, "\\x%02x", c);
 	}
-	if (len > MAX_SHOWN)
-		appendStringInfoString(&buf, "...");
 	return buf.data;
+}
+
+char *
+htable_show_bytes(const char *data, Size len)
+{
+	char	   *shown = htable_escape_bytes(htable_bytes_view(data, Min(len, MAX_SHOWN)), false);
+
+	return len > MAX_SHOWN ? psprintf("%s...", shown) : shown;
 }
 
 /* The hex bytes of the character at data, as core's messages show it. */
@@ -461,17 +468,25 @@ domain_check_raising(HtableCodecState *state, char *string, Datum *value)
 }
 #endif
 
+/* Is the value being read for a foreign key, which runs as the table's owner?  nested_types.c has the reason. */
+static bool
+must_skip_domains(const HtableCodecState *state)
+{
+	return state->is_checked_on_write && InNoForceRLSOperation();
+}
+
 static void
 input_raising(HtableCodecState *state, char *string, Datum *value)
 {
-	*value = InputFunctionCall(&state->codec.typinput, string, state->codec.typioparam,
-							   state->base_typmod);
+	*value = state->has_inner_domain && must_skip_domains(state) ?
+		htable_input_without_domains(string, state->base_type, state->base_typmod) :
+		InputFunctionCall(&state->codec.typinput, string, state->codec.typioparam, state->base_typmod);
 }
 
 static bool
 input_plain(HtableCodecState *state, char *string, Datum *value, HtableBadValue *bad)
 {
-	if (bad == NULL)
+	if (bad == NULL || (state->has_inner_domain && must_skip_domains(state)))
 	{
 		input_raising(state, string, value);
 		return true;
@@ -595,7 +610,7 @@ check_domain(HtableCodec *codec, Datum value, bool isnull, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
 
-	if (state->base_type == codec->typid)
+	if (state->base_type == codec->typid || must_skip_domains(state))
 		return true;
 	if (bad == NULL)
 	{

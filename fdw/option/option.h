@@ -381,6 +381,7 @@ typedef struct HtableColumnOptions
 	char	   *schema_id;
 	HtableUnionBranch union_branch;
 	bool		is_named_cell;	/* No option: the qualifier is not a column number of Phoenix. */
+	bool		is_checked_on_write;	/* No option: the table is exclusive, and expects no bad values. */
 } HtableColumnOptions;
 
 /* How an imported table maps HBase's column families to columns. */

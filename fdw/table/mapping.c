@@ -369,6 +369,8 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_att
 		options->null = table->null;
 	options->is_named_cell = column->kind != HTABLE_COLUMN_KEY && column->element == 0 &&
 		!htable_qualifier_is_column_number(column->qualifier);
+	options->is_checked_on_write = table->exclusive && column->on_bad == HTABLE_ON_BAD_ERROR &&
+		table->on_bad_key == HTABLE_ON_BAD_ERROR;
 	column->codec = htable_codec_make(options, column->typid, column->typmod, column->name);
 	/* The validator lets it pass for numbers of one byte, and beside the option "unsigned". */
 	if (options->length > 0 && column->kind != HTABLE_COLUMN_KEY && column->codec->width != options->length &&
