@@ -571,8 +571,7 @@ has_user_triggers(const HtableMirrorRel *mrel)
 	{
 		Relation	part = table_open(lfirst_oid(lc), NoLock);
 
-		for (int i = 0; part->trigdesc != NULL && i < part->trigdesc->numtriggers; i++)
-			found |= !part->trigdesc->triggers[i].tgisinternal;
+		found |= htable_has_user_trigger(part, HTABLE_ALL_TRIGGER_EVENTS, false);
 		table_close(part, NoLock);
 	}
 	return found;

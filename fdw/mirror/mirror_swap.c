@@ -68,13 +68,14 @@ collect_trigger_restrictions(Relation part, SwapConstraints *rules)
 		const Trigger *trigger = &part->trigdesc->triggers[i];
 		bool		is_referred_to = RI_FKey_trigger_type(trigger->tgfoid) == RI_TRIGGER_PK;
 
-		rules->cannot_reinsert |= is_referred_to || !trigger->tgisinternal;
+		rules->cannot_reinsert |= is_referred_to || htable_trigger_is_of_user(trigger);
 		rules->has_references |= is_referred_to && trigger->tgconstrindid != htable_mirror_primary_key(part);
-		if (htable_is_key_trigger(trigger->tgname) && TRIGGER_FOR_DELETE(trigger->tgtype) && trigger->tgqual != NULL)
+		if (htable_trigger_is_of_key(trigger) && TRIGGER_FOR_DELETE(trigger->tgtype) && trigger->tgqual != NULL)
 		{
 			Bitmapset  *columns = NULL;
 
 			pull_varattnos(stringToNode(trigger->tgqual), PRS2_OLD_VARNO, &columns);
+			rules->cannot_reinsert = true;
 			rules->has_references |= !bms_is_subset(columns,
 													RelationGetIndexAttrBitmap(part, INDEX_ATTR_BITMAP_PRIMARY_KEY));
 		}

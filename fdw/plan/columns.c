@@ -102,19 +102,20 @@ whole_row_is_only_for_rowmark(PlannerInfo *root, const RelOptInfo *rel)
 Bitmapset *
 htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses)
 {
+	bool		is_locked = htable_target_is_locked(root, rel->relid);
+	bool		is_copied = whole_row_is_only_for_rowmark(root, rel);
 	Bitmapset  *offsets = NULL;
 
 	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &offsets);
-	if (htable_target_is_locked(root, rel->relid))
-		offsets = bms_add_member(offsets, WHOLE_ROW_VARATTNO_BIT);
-	else if (whole_row_is_only_for_rowmark(root, rel))
-	{
-		/*
-		 * The row mark's copy must also have the columns of pushed-down conditions, since EvalPlanQual rechecks them.
-		 */
+	if (is_copied)
 		offsets = bms_del_member(offsets, WHOLE_ROW_VARATTNO_BIT);
+	/* COMMIT compares all columns of a locked row, except under FOR KEY SHARE. */
+	if (is_locked && (get_plan_rowmark(root->rowMarks, rel->relid)->strength != LCS_FORKEYSHARE ||
+					  !htable_enable_projection))
+		offsets = bms_add_member(offsets, WHOLE_ROW_VARATTNO_BIT);
+	/* EvalPlanQual also rechecks the pushed-down conditions. */
+	if (is_locked || is_copied)
 		pull_varattnos((Node *) extract_actual_clauses(rel->baserestrictinfo, false), rel->relid, &offsets);
-	}
 	pull_varattnos((Node *) clauses, rel->relid, &offsets);
 	return varattnos_to_mapped_attnums(((HtableRelInfo *) rel->fdw_private)->mapping, offsets);
 }

@@ -82,8 +82,56 @@ typedef struct Narrowed
 	double		part;			/* A skip scan reads this fraction of the rows that the clauses leave. */
 } Narrowed;
 
+/* Returns a condition without its terms on other columns than these, or NULL if it has none left. */
+static Expr *
+terms_on_columns(Expr *clause, Index relid, const Bitmapset *offsets)
+{
+	Bitmapset  *used = NULL;
+	List	   *terms = NIL;
+	ListCell   *lc;
+
+	pull_varattnos((Node *) clause, relid, &used);
+	if (bms_is_subset(used, offsets))
+		return clause;
+	foreach(lc, is_andclause(clause) || is_orclause(clause) ? ((BoolExpr *) clause)->args : NIL)
+	{
+		Expr	   *term = terms_on_columns(lfirst(lc), relid, offsets);
+
+		if (term == NULL && is_orclause(clause))
+			return NULL;
+		if (term != NULL)
+			terms = lappend(terms, term);
+	}
+	return terms == NIL ? NULL : list_length(terms) == 1 ? linitial(terms) :
+		makeBoolExpr(((BoolExpr *) clause)->boolop, terms, -1);
+}
+
+/* The key ranges of an OR ignore its terms on cells, and on key parts that follow a part without any condition. */
+static RestrictInfo *
+as_key_ranges_see_it(PlannerInfo *root, RelOptInfo *rel, const List *rinfos, RestrictInfo *rinfo)
+{
+	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
+	Bitmapset  *named = NULL;
+	Bitmapset  *leading = NULL;
+	bool		has_computed_part = false;
+	Expr	   *terms;
+
+	pull_varattnos((Node *) extract_actual_clauses(unconstify(List *, rinfos), false), rel->relid, &named);
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		int			offset = mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber;
+
+		has_computed_part |= mapping->keys[i].column->generated;
+		if (!bms_is_member(offset, named) && !has_computed_part)
+			break;
+		leading = bms_add_member(leading, offset);
+	}
+	terms = terms_on_columns(rinfo->clause, rel->relid, leading);
+	return terms == NULL || terms == rinfo->clause ? rinfo : make_simple_restrictinfo(root, terms);
+}
+
 static Narrowed
-narrow_by(const HtableClauses *result, const List *unsent)
+narrow_by(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *result, const List *unsent)
 {
 	const List *rinfos = result->rinfos;
 	Narrowed	narrowed = {.keys = result->keys,.by_key = result->skip != NULL,.part = result->skip != NULL ? result->skip->part : 1};
@@ -91,15 +139,19 @@ narrow_by(const HtableClauses *result, const List *unsent)
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
 		HtableClause clause = result->clauses[i];
+		RestrictInfo *rinfo = list_nth(rinfos, i);
 
 		if (clause.state == HTABLE_CLAUSE_LOCAL || clause.target == HTABLE_TARGET_AS_OF || clause.skips ||
-			list_member_ptr(unsent, list_nth(rinfos, i)))
+			list_member_ptr(unsent, rinfo))
 			continue;
-		narrowed.sent = lappend(narrowed.sent, list_nth(rinfos, i));
+		if (clause.target == HTABLE_TARGET_KEY && clause.state == HTABLE_CLAUSE_SUPERSET && result->keys == 0 &&
+			result->skip == NULL && restriction_is_or_clause(rinfo))
+			rinfo = as_key_ranges_see_it(root, rel, rinfos, rinfo);
+		narrowed.sent = lappend(narrowed.sent, rinfo);
 		if (clause.target == HTABLE_TARGET_KEY)
 			narrowed.by_key = true;
 		if (clause.target != HTABLE_TARGET_CELLS)
-			narrowed.read = lappend(narrowed.read, list_nth(rinfos, i));
+			narrowed.read = lappend(narrowed.read, rinfo);
 	}
 	return narrowed;
 }
@@ -278,7 +330,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 double
 htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent)
 {
-	Narrowed	narrowed = narrow_by(classified, unsent);
+	Narrowed	narrowed = narrow_by(root, rel, classified, unsent);
 
 	return rows_of(root, rel, narrowed.sent, &narrowed);
 }
@@ -286,7 +338,7 @@ htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *c
 double
 htable_cost_part_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified, const List *unsent)
 {
-	Narrowed	narrowed = narrow_by(classified, unsent);
+	Narrowed	narrowed = narrow_by(root, rel, classified, unsent);
 
 	return htable_selectivity(root, rel, narrowed.sent) * narrowed.part;
 }
@@ -294,7 +346,7 @@ htable_cost_part_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *c
 double
 htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified)
 {
-	Narrowed	narrowed = narrow_by(classified, NIL);
+	Narrowed	narrowed = narrow_by(root, rel, classified, NIL);
 
 	return rows_of(root, rel, narrowed.read, &narrowed);
 }
@@ -334,7 +386,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	HtableRelInfo *info = rel->fdw_private;
 	List	   *rinfos = param_info != NULL ? list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo) : rel->baserestrictinfo;
 	const HtableClauses *classified = htable_clauses_classify(root, rel, rinfos);
-	Narrowed	narrowed = narrow_by(classified, info->unsent);
+	Narrowed	narrowed = narrow_by(root, rel, classified, info->unsent);
 	double		sent;
 	double		read;
 	Cost		there;
@@ -458,7 +510,7 @@ List *
 htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	Narrowed	narrowed = narrow_by(classified, info->unsent);
+	Narrowed	narrowed = narrow_by(root, rel, classified, info->unsent);
 	List	   *steady = NIL;
 	double		sent = rows_of(root, rel, narrowed.sent, &narrowed);
 	double		kept = sent;
@@ -538,7 +590,7 @@ static double
 bytes_read(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	Narrowed	narrowed = narrow_by(&info->restrictions, NIL);
+	Narrowed	narrowed = narrow_by(root, rel, &info->restrictions, NIL);
 
 	if (!info->analyzed && info->size == NULL)
 		return 0;

@@ -613,12 +613,17 @@ rule_for_changed_rows(const PlannerInfo *root, const RelOptInfo *rel, List *targ
 	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	CmdType		operation = intVal(linitial(target));
 	Bitmapset  *read = htable_target_make(mapping, target)->read;
+	Bitmapset  *used = operation == CMD_DELETE && !root->hasLateralRTEs ?
+		htable_target_columns_of_delete(target, mapping) : NULL;
 	HtableMarkerRule rule;
 
+	/* PostgreSQL asks for the whole row for any row trigger, but the target lists the columns that they read. */
+	if (used != NULL && root->parse->returningList == NIL)
+		*wanted = bms_intersect(*wanted, used);
 	if (htable_target_wants_times_only(target, *wanted, mapping))
 		return HTABLE_MARKER_TIMES;
-	if (operation == CMD_DELETE && !root->hasLateralRTEs)
-		read = htable_target_columns_of_delete(target, mapping);
+	if (used != NULL && htable_target_omits_values(mapping, used))
+		read = used;
 	if (read == NULL)
 		return HTABLE_MARKER_FAMILIES;
 	*wanted = read;
@@ -699,7 +704,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	wanted = htable_columns_wanted(root, rel, deciding);
 	uses = locked ? NIL : htable_mapuse_find(root, rel, info->mapping, clauses);
 	htable_map_use(info->mapping, uses);
-	target = htable_target_plan(root, rel->relid, info->mapping);
+	target = htable_target_plan(root, rel->relid, info->mapping, wanted);
 	rule = htable_columns_rule(root, rel, deciding, wanted, &marker_attno);
 	if (info->mapping->row_ttl > 0 && rule != HTABLE_MARKER_FAMILIES)
 	{

@@ -45,7 +45,7 @@ Oid
 htable_key_function(void)
 {
 	Oid			function = GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid,
-										   CStringGetDatum("htable_check_foreign_key"),
+										   CStringGetDatum(HTABLE_KEY_FUNCTION),
 										   PointerGetDatum(buildoidvector(NULL, 0)),
 										   ObjectIdGetDatum(htable_schema_if_extension_has_indexes()));
 
@@ -251,7 +251,7 @@ create_trigger(Oid relid, const char *id, const char *suffix, const char *timing
 	ObjectAddress trigger;
 
 	stmt->trigname = psprintf("%s%s", id, suffix);
-	stmt->funcname = list_make1(makeString("htable_check_foreign_key"));
+	stmt->funcname = list_make1(makeString(HTABLE_KEY_FUNCTION));
 	trigger = CreateTrigger(stmt, sql, relid, InvalidOid, InvalidOid, InvalidOid, htable_key_function(), InvalidOid,
 							NULL, false, false);
 	CommandCounterIncrement();

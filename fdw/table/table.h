@@ -10,6 +10,8 @@
 
 #include "fdw/codec/codec.h"
 
+#include "catalog/pg_trigger.h"
+
 /* ---- mapping.c: what a foreign table declares ---- */
 
 typedef enum HtableColumnKind
@@ -256,6 +258,32 @@ extern bool htable_may_read_key(const HtableMapping *mapping);
 
 /* May the current role read the row key of this foreign table?  If the table has been dropped, only superusers may. */
 extern bool htable_may_read_row_key_of_table(Oid relid);
+
+/* ---- trigger_needs.c: what the triggers of a table need ---- */
+
+/* The function of all triggers of foreign keys. */
+#define HTABLE_KEY_FUNCTION	"htable_check_foreign_key"
+
+#define HTABLE_ALL_TRIGGER_EVENTS	(TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
+
+extern bool htable_trigger_is_of_key(const Trigger *trigger);
+
+/* Does the trigger belong neither to a constraint of PostgreSQL nor to a foreign key in HBase? */
+static inline bool
+htable_trigger_is_of_user(const Trigger *trigger)
+{
+	return !trigger->tgisinternal && !htable_trigger_is_of_key(trigger);
+}
+
+/* Has the table such a trigger for one of these events (TRIGGER_TYPE_INSERT and so on)? */
+extern bool htable_has_user_trigger(Relation rel, int events, bool only_row_level);
+
+/* Returns the columns besides the row key that row triggers read in a DELETE, or in an UPDATE of these columns. */
+extern Bitmapset *htable_columns_read_by_triggers(Relation rel, const HtableMapping *mapping, int event,
+												  const Bitmapset *written);
+
+/* Do row triggers do nothing in an upsert that sets these columns from EXCLUDED, and inserts NULL into other cells? */
+extern bool htable_triggers_ignore_upsert(Relation rel, const HtableMapping *mapping, const Bitmapset *set);
 
 /* ---- rowkey.c: values of the key columns <-> row keys ---- */
 

@@ -109,13 +109,6 @@ update_stays_in_partition(const HtableModify *modify, const Bitmapset *set)
 	return bms_is_subset(bounded, set) || !bms_overlap(bounded, set);
 }
 
-static bool
-has_row_triggers(const TriggerDesc *triggers)
-{
-	return triggers != NULL && (triggers->trig_insert_before_row || triggers->trig_insert_after_row ||
-								triggers->trig_update_before_row || triggers->trig_update_after_row);
-}
-
 const char *
 htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState *state, List *returning)
 {
@@ -131,7 +124,8 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 		return "DO UPDATE has a WHERE clause, a policy or a check option.";
 	if (!assigns_only_from_excluded(plan) || htable_merge_has_deferred_values(plan))
 		return "SET assigns something other than a column's EXCLUDED value.";
-	if (modify->mapping->row_ttl > 0 || has_row_triggers(modify->relinfo->ri_TrigDesc) ||
+	if (modify->mapping->row_ttl > 0 ||
+		!htable_triggers_ignore_upsert(modify->relinfo->ri_RelationDesc, modify->mapping, set) ||
 		!htable_has_no_checks_or_generated(modify->relinfo->ri_RelationDesc))
 		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
 	if ((column = find_column_needing_old_row(modify, state, returning, set)) != NULL)

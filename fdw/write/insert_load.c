@@ -27,10 +27,7 @@ refuse_map_or_ttl_column(const HtableModify *modify, const HtableColumn *column)
 static bool
 would_bypass_update_triggers(Relation rel, Oid role)
 {
-	const TriggerDesc *triggers = rel->trigdesc;
-	bool		guards = triggers != NULL && (triggers->trig_update_before_row || triggers->trig_update_after_row ||
-											  triggers->trig_update_before_statement ||
-											  triggers->trig_update_after_statement);
+	bool		guards = htable_has_user_trigger(rel, TRIGGER_TYPE_UPDATE, false);
 
 	for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
 		guards = guards || rel->rd_rules->rules[i]->event == CMD_UPDATE;

@@ -42,7 +42,7 @@ htablePlanForeignModify(PlannerInfo *root, ModifyTable *plan, Index relation, in
 		refuse_syscolumns(root->parse->returningList, relation, mapping);
 		return NIL;
 	}
-	planned = lappend(htable_target_plan(root, relation, mapping), makeBoolean(htable_subplan_may_run_ahead(root)));
+	planned = lappend(htable_target_plan(root, relation, mapping, NULL), makeBoolean(htable_subplan_may_run_ahead(root)));
 	/* The last item is for EXPLAIN. */
 	if (plan->operation == CMD_UPDATE)
 		return lappend(planned, makeString(pstrdup(htable_direct_obstacle(root, plan, relation, mapping))));

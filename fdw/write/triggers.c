@@ -15,8 +15,6 @@
 #include "catalog/pg_trigger.h"
 #include "utils/syscache.h"
 
-#define ALL_TRIGGER_EVENTS	(TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
-
 /*
  * Returns the trigger events that a statement may fire.  An UPDATE of a partitioned table may move rows, which deletes
  * and inserts them.
@@ -29,13 +27,13 @@ trigger_events_of(const PlannedStmt *statement, bool is_partitioned)
 	if (statement == NULL)
 		return TRIGGER_TYPE_INSERT;
 	if (statement->hasModifyingCTE || !IsA(statement->planTree, ModifyTable))
-		return ALL_TRIGGER_EVENTS;
+		return HTABLE_ALL_TRIGGER_EVENTS;
 	plan = (const ModifyTable *) statement->planTree;
 	if (plan->operation == CMD_INSERT)
 		return TRIGGER_TYPE_INSERT | (plan->onConflictAction == ONCONFLICT_UPDATE ? TRIGGER_TYPE_UPDATE : 0);
 	if (plan->operation == CMD_DELETE)
 		return TRIGGER_TYPE_DELETE;
-	return plan->operation == CMD_UPDATE && !is_partitioned ? TRIGGER_TYPE_UPDATE : ALL_TRIGGER_EVENTS;
+	return plan->operation == CMD_UPDATE && !is_partitioned ? TRIGGER_TYPE_UPDATE : HTABLE_ALL_TRIGGER_EVENTS;
 }
 
 static bool
@@ -70,7 +68,7 @@ has_trigger_for_events(Oid relid, int events)
 		found = (trigger->tgtype & events) != 0 &&
 			(TRIGGER_FOR_ROW(trigger->tgtype) || !TRIGGER_FOR_BEFORE(trigger->tgtype)) &&
 			RI_FKey_trigger_type(trigger->tgfoid) != RI_TRIGGER_FK &&
-			!(events == TRIGGER_TYPE_INSERT && htable_is_key_trigger(trigger->tgname));
+			!(events == TRIGGER_TYPE_INSERT && htable_trigger_is_of_key(trigger));
 	}
 	relation_close(rel, AccessShareLock);
 	return found;
