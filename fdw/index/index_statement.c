@@ -11,18 +11,27 @@
 /* Time limit for the master to describe the table's families.  Writes go on while it is down. */
 #define DESCRIBE_FAMILIES_TIMEOUT_MS	1000
 
-const char *
-htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families)
+const HtableFamily *
+htable_expiring_family(const HtableMapping *table, const HtableFamilies *families)
 {
 	for (int i = 0; families != NULL && i < families->n; i++)
 	{
-		rc_bytes	name = families->families[i].name;
+		const HtableFamily *family = &families->families[i];
 
-		if (families->families[i].ttl != RC_TTL_FOREVER && htable_mapping_reads_family(table, name))
-			return psprintf("Column family \"%s\" has a TTL, so its cells would expire without their entries.",
-							htable_show_bytes((const char *) name.data, name.len));
+		if (family->ttl != RC_TTL_FOREVER && htable_mapping_reads_family(table, family->name))
+			return family;
 	}
 	return NULL;
+}
+
+const char *
+htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families)
+{
+	const HtableFamily *family = htable_expiring_family(table, families);
+
+	return family == NULL ? NULL :
+		psprintf("Column family \"%s\" has a TTL, so its cells would expire without their entries.",
+				 htable_show_bytes((const char *) family->name.data, family->name.len));
 }
 
 static void

@@ -81,6 +81,14 @@ htable_is_key_trigger(const char *name)
 	return strcmp(name, "_from") == 0 || strcmp(name, "_to") == 0 || strcmp(name, "_end") == 0;
 }
 
+bool
+htable_key_has_referring_table(const char *trigger_name)
+{
+	const char *name = psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, trigger_name);
+
+	return read_triggers(InvalidOid, name, NULL) != NIL;
+}
+
 /* Any role can declare a table with keys.  So they refuse only a `writer` that their owner could drop, or warn. */
 static void
 refuse_bypass(Oid relid, Relation writer, const char *reason)
@@ -110,9 +118,11 @@ has_keys(Oid relid, bool only_referenced)
 	foreach(lc, names)
 	{
 		const char *name = lfirst(lc);
+		const char *from = psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, name);
 
-		if (!only_referenced || (strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0 &&
-								 !htable_list_has_name(names, psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, name))))
+		if (htable_list_has_name(names, from) ? !only_referenced :
+			strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0 &&
+			(htable_key_has_referring_table(name) || read_triggers(InvalidOid, from, SnapshotAny) != NIL))
 			return true;
 	}
 	return false;

@@ -192,6 +192,9 @@ typedef struct HtableStoredTrigger
 
 extern bool htable_is_key_trigger(const char *name);
 
+/* A key belongs to its referring table.  If a dump has left that out, the key's other triggers do nothing. */
+extern bool htable_key_has_referring_table(const char *trigger_name);
+
 /* Returns the HtableStoredTriggers of a table, or with InvalidOid of all tables, whose names have this prefix. */
 extern List *htable_stored_key_triggers(Oid relid, const char *prefix);
 
@@ -206,7 +209,8 @@ extern void htable_keys_before_drop(HtableConnection *connection, const char *ta
 
 /* ---- index_statement.c ---- */
 
-/* Returns why cells of the table may expire, or NULL.  `families` may be NULL. */
+/* Return a declared family that has a TTL, and why that rules out an index; or NULL.  `families` may be NULL. */
+extern const HtableFamily *htable_expiring_family(const HtableMapping *table, const HtableFamilies *families);
 extern const char *htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families);
 
 /*

@@ -55,8 +55,6 @@ static void
 check_table_can_have_index(HtableConnection *connection, const HtableMapping *table, const HtableIndexDefinition *index)
 {
 	const char *obstacle = htable_why_table_cannot_have_index(table, index);
-	rc_error	err;
-	const HtableFamilies *families;
 
 	if (obstacle != NULL)
 		htable_refuse_index(table->relid, obstacle, "Change the declaration of the foreign table.");
@@ -77,9 +75,7 @@ check_table_can_have_index(HtableConnection *connection, const HtableMapping *ta
 	htable_exclude_other_writers(table->relid, table->table_name, false);
 	if (htable_may_be_phoenix_table(table) && htable_phoenix_definition(connection, table->table_name, NULL) != NULL)
 		htable_refuse_index(table->relid, "Apache Phoenix has the table.", "Create the index in Phoenix.");
-	if ((families = htable_families_now(connection, table->table_name, 0, &err)) == NULL)
-		htable_raise(connection, table->table_name, &err);
-	if ((obstacle = htable_why_cells_expire(table, families)) != NULL)
+	if ((obstacle = htable_why_cells_expire(table, htable_fetch_families(connection, table->table_name))) != NULL)
 		htable_refuse_index(table->relid, obstacle, "Remove the TTL with htable_alter_family().");
 	htable_check_read_permissions(connection, table, true);
 }

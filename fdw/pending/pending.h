@@ -144,7 +144,10 @@ extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *t
  * locks still waits for the row, but returns false instead of locking it.  Errors: 40P01, 55P03, 57014.
  */
 extern bool htable_rowlock_acquire(HtableRowId row, int modes);
-extern bool htable_rowlock_limit_is_reached(void);
+
+/* The locks of foreign keys have twice the limit, and so has each lock FOR KEY SHARE. */
+extern bool htable_rowlock_acquire_within(HtableRowId row, int modes, bool is_for_key);
+extern bool htable_rowlock_limit_is_reached(bool is_for_key);
 
 /* Raises 54000 if the transaction has reached its limit of row locks, and does not hold this row yet. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);

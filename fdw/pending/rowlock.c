@@ -192,10 +192,12 @@ htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes
 	return row;
 }
 
+/* Foreign keys get a second allowance, or a load's own rows would leave no lock for the rows that they refer to. */
 static int64
-max_row_locks_per_transaction(void)
+max_row_locks_per_transaction(bool is_for_key)
 {
-	return Max(MIN_ROW_LOCK_LIMIT_PER_XACT, (int64) max_locks_per_xact * ROW_LOCKS_PER_PG_LOCK_SLOT);
+	return Max(MIN_ROW_LOCK_LIMIT_PER_XACT, (int64) max_locks_per_xact * ROW_LOCKS_PER_PG_LOCK_SLOT) *
+		(is_for_key ? 2 : 1);
 }
 
 static int64
@@ -214,9 +216,9 @@ count_rows_locked_by_xact(void)
 }
 
 bool
-htable_rowlock_limit_is_reached(void)
+htable_rowlock_limit_is_reached(bool is_for_key)
 {
-	return count_rows_locked_by_xact() >= max_row_locks_per_transaction();
+	return count_rows_locked_by_xact() >= max_row_locks_per_transaction(is_for_key);
 }
 
 /* Locks a row for a group.  With a NULL group the request waits as usual, but leaves no lock. */
@@ -243,23 +245,29 @@ lock_row_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 }
 
 bool
-htable_rowlock_acquire(HtableRowId row, int modes)
+htable_rowlock_acquire_within(HtableRowId row, int modes, bool is_for_key)
 {
-	bool		is_below_limit = !htable_rowlock_limit_is_reached();
+	bool		is_below_limit = !htable_rowlock_limit_is_reached(is_for_key);
 
 	attach_and_purge_lock_table();
 	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);
 	return is_below_limit;
 }
 
+bool
+htable_rowlock_acquire(HtableRowId row, int modes)
+{
+	return htable_rowlock_acquire_within(row, modes, modes == HTABLE_LOCK_KEY_SHARE);
+}
+
 void
 htable_rowlock_check_limit(HtableRowId row, int modes)
 {
-	if (htable_rowlock_limit_is_reached() && !htable_rowlock_is_held(row, modes))
+	if (htable_rowlock_limit_is_reached(modes == HTABLE_LOCK_KEY_SHARE) && !htable_rowlock_is_held(row, modes))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting",
-						max_row_locks_per_transaction()),
+						max_row_locks_per_transaction(modes == HTABLE_LOCK_KEY_SHARE)),
 				 errhint("Lock fewer rows in a transaction.")));
 }
 
@@ -285,7 +293,7 @@ htable_lock_row_provisionally(const void *owner, HtableRowId row, int modes, boo
 
 	attach_and_purge_lock_table();
 	group = find_or_add_lock_group(owner);
-	return lock_row_for_group(group->nrows < max_row_locks_per_transaction() ? group : NULL, row, modes, no_wait);
+	return lock_row_for_group(group->nrows < max_row_locks_per_transaction(false) ? group : NULL, row, modes, no_wait);
 }
 
 void

@@ -302,6 +302,8 @@ check_redeclared_table(const HtableMapping *before)
 	List	   *keys = htable_keys_of_table(before->relid);
 	ListCell   *lc;
 
+	foreach(lc, keys)
+		htable_check_changed_row_key(before, lfirst(lc));
 	if (keys == NIL || !htable_check_changed_families(before, ((const HtableForeignKey *) linitial(keys))->name))
 		return;
 	foreach(lc, keys)
@@ -343,9 +345,11 @@ end_command(Command *command)
 			continue;
 		/* Even a valid key is checked, since a restore sets only its local table back. */
 		LockRelationOid(key->to.relid, RowShareLock);
-		LockRelationOid(htable_key_storage(key->to.relid), AccessShareLock);
 		if (is_in_hbase(key->to.relid))
+		{
+			LockRelationOid(htable_key_storage(key->to.relid), AccessShareLock);
 			htable_warn_if_referenced_rows_expire(key);
+		}
 		htable_validate_key(key);
 		if (key->is_valid)
 			continue;

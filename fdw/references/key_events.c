@@ -168,11 +168,11 @@ lock_referenced_rows(const EventGroup *group)
 
 	do
 	{
-		was_at_limit = htable_rowlock_limit_is_reached();
+		was_at_limit = htable_rowlock_limit_is_reached(true);
 		lock_key(group->trigger, was_at_limit ? REFERS_TO_UNLOCKED_ROW : REFERS_TO_LOCKED_ROW);
 		found = htable_run_key_query(group->trigger, HTABLE_KEY_LOCK_REFERENCED, group->rows,
 									 group->first->kind != NEW_REFERENCE);
-	} while (was_at_limit != htable_rowlock_limit_is_reached());
+	} while (was_at_limit != htable_rowlock_limit_is_reached(true));
 	return found >= list_length(group->rows);
 }
 
@@ -412,7 +412,7 @@ has_user_after_triggers(Relation rel)
 	{
 		const Trigger *other = &rel->trigdesc->triggers[i];
 
-		if (TRIGGER_FOR_AFTER(other->tgtype) && !other->tgisinternal && !htable_is_key_trigger(other->tgname) &&
+		if (TRIGGER_FOR_AFTER(other->tgtype) && htable_trigger_is_of_user(other) &&
 			(TRIGGER_FOR_ROW(other->tgtype) || strcmp(other->tgname, HTABLE_KEY_TRIGGER_PREFIX) < 0))
 			return true;
 	}
@@ -459,16 +459,27 @@ make_event(const TriggerData *data, const HtableKeyTrigger *trigger, TupleTableS
 	return event;
 }
 
-/* An UPDATE that keeps the row key has taken a lock that does not conflict with FOR KEY SHARE. */
-static void
-lock_row_for_removal(Relation rel, TupleTableSlot *row, Oid owner)
+/*
+ * Makes new references to the row wait, and returns false if the transaction has no row lock left for that.  An UPDATE
+ * that keeps the row key has taken a lock that does not conflict with FOR KEY SHARE, and a statement beyond the
+ * ordinary limit has taken none.
+ */
+static bool
+lock_row_for_removal(const TriggerData *data, Oid owner)
 {
-	HtableMapping *table = htable_mapping_make(RelationGetRelid(rel));
-	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, owner));
+	HtableMapping *table;
+	HtableConnection *connection;
 
-	slot_getallattrs(row);
-	(void) htable_rowlock_acquire(htable_rowlock_id(connection, table->table_name, htable_encode_slot_key(table, row)),
-								  HTABLE_LOCK_UPDATE);
+	if (TRIGGER_FIRED_BY_DELETE(data->tg_event) && !htable_rowlock_limit_is_reached(false))
+		return true;
+	if (htable_rowlock_limit_is_reached(true))
+		return false;
+	table = htable_mapping_make(RelationGetRelid(data->tg_relation));
+	connection = htable_session_hold(htable_session_acquire(table->serverid, owner));
+	slot_getallattrs(data->tg_trigslot);
+	return htable_rowlock_acquire_within(htable_rowlock_id(connection, table->table_name,
+														   htable_encode_slot_key(table, data->tg_trigslot)),
+										 HTABLE_LOCK_UPDATE, true);
 }
 
 static void
@@ -492,10 +503,9 @@ queue_row(const TriggerData *data, const HtableKeyTrigger *trigger, int depth)
 		return;
 	/* A single row would be written before the commit record, and could arrive after a failure has ended the locks. */
 	htable_commit_as_with_local_changes();
-	if (!refers && updates && trigger->refers_to_hbase)
-		lock_row_for_removal(rel, row, htable_key_owner(trigger->key->to.relid));
-	if (!refers)
-		lock_key(trigger, htable_rowlock_limit_is_reached() ? REMOVES_UNLOCKED_ROW : REMOVES_LOCKED_ROW);
+	if (!refers && trigger->refers_to_hbase)
+		lock_key(trigger, lock_row_for_removal(data, htable_key_owner(trigger->key->to.relid)) ? REMOVES_LOCKED_ROW :
+				 REMOVES_UNLOCKED_ROW);
 	/* A check may run the owner's functions, which must not escape a restricted operation. */
 	if ((kind == NEW_REFERENCE || kind == NO_ACTION) && is_deferred_now(trigger->key) &&
 		!InSecurityRestrictedOperation())

@@ -2,10 +2,13 @@
  * key_queries.c
  *		Builds and runs the queries of a foreign key, by the rules of PostgreSQL's ri_triggers.c.
  *
- * Each runs as the owner of its table and without row security.  All its names are qualified, so the caller's
- * search_path affects only the triggers that a cascade fires.  Their AFTER triggers join the caller's statement.
+ * Each runs as the owner of its table and without row security.  All its names are qualified, and reading
+ * its rows runs no function under the caller's search_path (codec/nested_types.c, htable_try_evaluate).  As with
+ * local tables, that path affects the constraints and triggers of a cascade.  Its AFTER triggers join the caller's
+ * statement.
  */
 #include "references.h"
+#include "fdw/source/source.h"
 
 #include "access/table.h"
 #include "access/xact.h"
@@ -29,7 +32,7 @@ typedef struct CachedTrigger
 {
 	Oid			oid;
 	bool		is_current;
-	HtableKeyTrigger *trigger;	/* In a memory context of its own. */
+	HtableKeyTrigger *trigger;	/* In a memory context of its own.  Without a referring table, it has no key. */
 } CachedTrigger;
 
 static HTAB *cache = NULL;
@@ -44,7 +47,7 @@ invalidate_triggers(Datum arg, Oid relid)
 	invalidations++;
 	hash_seq_init(&scan, cache);
 	while ((entry = hash_seq_search(&scan)) != NULL)
-		entry->is_current &= OidIsValid(relid) && relid != entry->trigger->storage &&
+		entry->is_current &= OidIsValid(relid) && entry->trigger->key != NULL && relid != entry->trigger->storage &&
 			relid != entry->trigger->key->from.relid && relid != entry->trigger->key->to.relid;
 }
 
@@ -88,6 +91,8 @@ load_trigger(Oid oid)
 	form = (Form_pg_trigger) GETSTRUCT(tuple);
 	oid = OidIsValid(form->tgparentid) ? form->tgparentid : oid;
 	key = trigger->key = htable_load_key(htable_key_id_of(NameStr(form->tgname)));
+	if (key == NULL && !htable_key_has_referring_table(NameStr(form->tgname)))
+		return trigger;
 	if (key == NULL || (oid != key->from.trigger && oid != key->to.trigger))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -126,7 +131,7 @@ htable_key_trigger(Oid oid)
 		CacheRegisterRelcacheCallback(invalidate_triggers, 0);
 	}
 	if ((entry = hash_search(cache, &oid, HASH_FIND, NULL)) != NULL && entry->is_current)
-		return entry->trigger;
+		return entry->trigger->key != NULL ? entry->trigger : NULL;
 	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw foreign key",
 														 ALLOCSET_SMALL_SIZES));
 	trigger = load_trigger(oid);
@@ -139,7 +144,7 @@ htable_key_trigger(Oid oid)
 		MemoryContextSetParent(GetMemoryChunkContext(entry->trigger), TopTransactionContext);
 	MemoryContextSetParent(GetMemoryChunkContext(trigger), CacheMemoryContext);
 	*entry = (CachedTrigger) {oid, before == invalidations, trigger};
-	return trigger;
+	return trigger->key != NULL ? trigger : NULL;
 }
 
 /* ---- SQL ---- */
@@ -435,12 +440,24 @@ static bool
 finds_row(const HtableForeignKey *key, const char *sql)
 {
 	Caller		caller = begin_as_owner(key->from.relid);
-	SPIPlanPtr	plan;
 
 	htable_override_setting("row_security", "off");
-	if ((plan = SPI_prepare(sql, 0, NULL)) == NULL ||
-		SPI_execute_snapshot(plan, NULL, NULL, GetLatestSnapshot(), InvalidSnapshot, false, false, 1) < 0)
-		elog(ERROR, "could not execute \"%s\"", sql);
+	/* The planner still gives a forbidden scan a cost that would be taken for a reason to compile the query. */
+	htable_override_setting("jit", "off");
+	htable_full_scans_are_waived = true;
+	PG_TRY();
+	{
+		SPIPlanPtr	plan = SPI_prepare(sql, 0, NULL);
+
+		if (plan == NULL ||
+			SPI_execute_snapshot(plan, NULL, NULL, GetLatestSnapshot(), InvalidSnapshot, false, false, 1) < 0)
+			elog(ERROR, "could not execute \"%s\"", sql);
+	}
+	PG_FINALLY();
+	{
+		htable_full_scans_are_waived = false;
+	}
+	PG_END_TRY();
 	end_as_owner(caller);
 	return SPI_processed > 0;
 }

@@ -314,17 +314,6 @@ connect_as_owner(const HtableMapping *table)
 	return htable_session_hold(htable_session_acquire(table->serverid, htable_check_caller_owns_table(table->relid)));
 }
 
-static const HtableFamilies *
-fetch_families(HtableConnection *connection, const HtableMapping *table)
-{
-	rc_error	err;
-	const HtableFamilies *families = htable_families_now(connection, table->table_name, 0, &err);
-
-	if (families == NULL)
-		htable_raise(connection, table->table_name, &err);
-	return families;
-}
-
 static const char *
 family_name(const HtableFamily *family)
 {
@@ -337,6 +326,7 @@ htable_warn_if_referenced_rows_expire(const HtableForeignKey *key)
 	const HtableMapping *table = htable_mapping_make(htable_key_storage(key->to.relid));
 	HtableConnection *connection = htable_session_acquire(table->serverid, htable_key_owner(key->to.relid));
 	const HtableFamilies *families;
+	const HtableFamily *expiring;
 
 	htable_session_own(connection);
 	htable_families_forget_failure(connection, table->table_name);
@@ -344,18 +334,45 @@ htable_warn_if_referenced_rows_expire(const HtableForeignKey *key)
 	if (families == NULL)
 		ereport(NOTICE, (errmsg("could not check whether foreign table \"%s\" has a TTL", table->relname),
 						 errdetail("The master does not describe its HBase table.")));
-	for (int i = 0; families != NULL && i < families->n; i++)
-	{
-		const HtableFamily *family = &families->families[i];
-
-		if (family->ttl != RC_TTL_FOREVER && htable_mapping_reads_family(table, family->name))
-			ereport(WARNING,
-					(errmsg("rows of foreign table \"%s\" expire without the checks of foreign keys", table->relname),
-					 errdetail("Column family \"%s\" has a TTL.", family_name(family)),
-					 errhint("Remove the TTL, run REINDEX if the table has indexes, and validate all keys to it. "
-							 "The view htable_foreign_keys lists them.")));
-	}
+	else if ((expiring = htable_expiring_family(table, families)) != NULL)
+		ereport(WARNING,
+				(errmsg("rows of foreign table \"%s\" expire without the checks of foreign keys", table->relname),
+				 errdetail("Column family \"%s\" has a TTL.", family_name(expiring)),
+				 errhint("Remove the TTL, run REINDEX if the table has indexes, and validate all keys to it. "
+						 "The view htable_foreign_keys lists them.")));
 	htable_session_release_owned(connection);
+}
+
+static bool
+split_row_key_alike(const HtableMapping *a, const HtableMapping *b)
+{
+	bool		are_alike = a->nkeys == b->nkeys;
+
+	for (int i = 0; are_alike && i < a->nkeys; i++)
+	{
+		const HtableKeyPart *x = &a->keys[i];
+		const HtableKeyPart *y = &b->keys[i];
+
+		are_alike = x->column->attnum == y->column->attnum && x->end == y->end && x->length == y->length &&
+			x->length_prefix == y->length_prefix && rc_bytes_equal(x->terminator, y->terminator);
+	}
+	return are_alike;
+}
+
+/* The value of a key part depends on where the other parts end. */
+void
+htable_check_changed_row_key(const HtableMapping *before, const HtableForeignKey *key)
+{
+	const HtableMapping *after = htable_mapping_make(before->relid);
+	List	   *columns = htable_key_storage(key->from.relid) == after->relid ? key->from.columns : NIL;
+
+	if (htable_key_storage(key->to.relid) == after->relid)
+		columns = list_concat_copy(columns, key->to.columns);
+	for (int i = 0; i < after->nkeys; i++)
+	{
+		if (list_member(columns, makeString(after->keys[i].column->name)) && !split_row_key_alike(before, after))
+			htable_refuse_key(key->name, "The statement changes the row key, and so the values of the key's columns.");
+	}
 }
 
 static bool
@@ -378,7 +395,7 @@ htable_check_changed_families(const HtableMapping *before, const char *key_name)
 
 	if (declare_same_families(before, after))
 		return false;
-	families = fetch_families(connect_as_owner(after), after);
+	families = htable_fetch_families(connect_as_owner(after), after->table_name);
 	for (int i = 0; i < families->n; i++)
 	{
 		const HtableFamily *family = &families->families[i];
@@ -412,7 +429,7 @@ prepare_hbase_table(Oid relid)
 	}
 	if (htable_may_be_phoenix_table(table) && htable_phoenix_definition(connection, table->table_name, NULL) != NULL)
 		return psprintf("Apache Phoenix has table \"%s\".", table->relname);
-	return htable_why_cells_expire(table, fetch_families(connection, table)) != NULL ?
+	return htable_expiring_family(table, htable_fetch_families(connection, table->table_name)) != NULL ?
 		psprintf("A column family of table \"%s\" has a TTL.", table->relname) : NULL;
 }
 

@@ -91,7 +91,7 @@ typedef struct HtableKeyTrigger
 	SPIPlanPtr	plans[HTABLE_KEY_QUERIES];	/* For the values of one row. */
 } HtableKeyTrigger;
 
-/* Returns NULL if the trigger has been dropped.  Raises 55000 if its key is incomplete. */
+/* Returns NULL if the trigger has been dropped, or its key has no referring table.  Raises 55000 for other gaps. */
 extern HtableKeyTrigger *htable_key_trigger(Oid trigger);
 
 /* Appends the values of these columns in the form that the next two functions take.  Equal bytes mean equal values. */
@@ -148,6 +148,9 @@ extern void htable_claim_key_name(Oid relid, const char *name);
 
 /* Asks the master, and warns if the referenced table, which must be in HBase and locked, has been given a TTL. */
 extern void htable_warn_if_referenced_rows_expire(const HtableForeignKey *key);
+
+/* Raises 0A000 if an altered table splits its row key in another way, and the key has a column in it. */
+extern void htable_check_changed_row_key(const HtableMapping *before, const HtableForeignKey *key);
 
 /* Raises 0A000 if an altered table has lost a column family, or gained one with a TTL.  Has it gained any other? */
 extern bool htable_check_changed_families(const HtableMapping *before, const char *key_name);

@@ -44,6 +44,21 @@ for my $sql (map({"INSERT INTO link ($_) SELECT n $rows"} qw(entry code late)),
 	cmp_ok($rpcs, '<=', $sql =~ /DELETE/ ? 60 : 30, "$rpcs RPCs: $sql");
 }
 is(outcome($db, 'SELECT count(*) FROM item'), 2000, '... with its cascade');
+my $upsert = 'INSERT INTO item SELECT n, CASE n WHEN %d THEN 9 ELSE 1 END FROM generate_series(20501, 21500) n'
+	. ' ON CONFLICT (id) DO UPDATE SET feed = excluded.feed';
+is(state_of($db, sprintf $upsert, $_), 23503, "a batch of upserts checks row $_") for 20501, 21000, 21001, 21500;
+cmp_ok(rpcs_of(sprintf $upsert, 0), '<=', 30, '... with few RPCs');
+$db->do('CREATE TABLE part (entry int, n int, a int, b text, v int, PRIMARY KEY (entry, n));'
+	. q{ INSERT INTO part VALUES (-1, 1, 1, '1')});
+$db->do($_) for q{SELECT htable_move('part', 'hbase', '} . $t->table("part$$") . q{')},
+	'ALTER TABLE part ADD FOREIGN KEY (a, b) REFERENCES pair';
+my $set = 'INSERT INTO part (entry, n, %1$s) VALUES (%2$d, 1, 2) ON CONFLICT (entry, n) DO UPDATE'
+	. ' SET %1$s = excluded.%1$s';
+is(state_of($db, sprintf $set, 'a', -1), 23503, 'an upsert of one column of a key checks it with the stored others');
+$db->do('ALTER TABLE part ADD FOREIGN KEY (entry) REFERENCES entry NOT VALID');
+is(state_of($db, sprintf $set, 'v', -1) . ',' . state_of($db, sprintf $set, 'v', -2), ',23503',
+	'... and checks a column of the row key only in a new row');
+$db->do('DROP FOREIGN TABLE part');
 is(rpcs_of('UPDATE link SET entry = entry'), 0, 'an UPDATE that keeps the values checks nothing');
 cmp_ok(rpcs_of("SET LOCAL htable_fdw.enable_key_batches = off; INSERT INTO link SELECT n $rows LIMIT 100"), '>=', 100,
 	'the switch turns batches off');
@@ -80,6 +95,28 @@ for ([ 'READ COMMITTED', 7, '' ], [ 'READ COMMITTED', 8, ', (5)' ], [ 'REPEATABL
 	$db->do('COMMIT');
 	is(eval { $other->pg_result } // $other->state, 23503, "a reference that has waited finds value $id gone");
 }
+my $load = 'INSERT INTO item SELECT n, NULL, 100 FROM generate_series(30001, 41000) n';
+is(beside($load, $remove), '', 'a large load leaves locks for the rows that it refers to');
+is(beside("$load; DELETE FROM entry WHERE id = 19999", $refer), '', '... and for those that it removes');
+is(beside("$load; $remove", $refer), '55P03', '... which new references wait for');
+is(beside($load, 'DELETE FROM entry WHERE id = 100'), '55P03', '... and the reverse');
+$db->do(q{BEGIN; UPDATE entry SET note = 'filled'});
+$other->do('UPDATE entry SET code = 0 WHERE id = 19990');
+is(state_of($db, 'COMMIT'), '', "a backfill beyond the limit of row locks lets another session change a key's column");
+
+$db->do(<<'SQL');
+CREATE TABLE project (tenant int, id int, PRIMARY KEY (tenant, id));
+CREATE TABLE task (tenant int, id int, project int, PRIMARY KEY (tenant, id),
+	FOREIGN KEY (tenant, project) REFERENCES project ON DELETE CASCADE);
+CREATE INDEX ON task (tenant, project);
+INSERT INTO project SELECT t, p FROM generate_series(1, 3) t, generate_series(1, 500) p;
+INSERT INTO task SELECT t, i, 1 + i % 500 FROM generate_series(1, 3) t, generate_series(1, 2000) i
+SQL
+$db->do(q{SELECT htable_move('task', 'hbase', '} . $t->table("task$$") . q{')});
+is(outcome($db, 'SET LOCAL htable_fdw.examined_rows_limit = 500;'
+	. ' DELETE FROM project WHERE (tenant, id) IN ((1, 3), (2, 4))'), 2, 'a batch of a composite key uses its index');
+$db->do('DROP INDEX task_tenant_project_idx');
+
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);
 is(state_of($db, $remove), 23503, 'a referring row counts although the snapshot lacks it');

@@ -212,7 +212,8 @@ is(tried("$function 'BEGIN ASSERT NOT EXISTS (SELECT FROM entry WHERE feed = 1);
 my $attach = 'AFTER INSERT ON x FOR EACH ROW WHEN (NEW.id > 0) EXECUTE FUNCTION htable_check_foreign_key(1)';
 is(tried("SET ROLE $user; CREATE TABLE x (id int); $_->[0]; INSERT INTO x VALUES (1)"), $_->[1], $_->[0]) for
 	[ "CREATE TRIGGER t $attach", '39P01' ], [ qq{CREATE TRIGGER "${id}_to" $attach}, 42501 ],
-	[ 'CREATE TRIGGER "RI_htable_' . '0' x 24 . qq{_to" $attach}, 55000 ],
+	[ 'CREATE TRIGGER "RI_htable_' . '0' x 24 . qq{_from" $attach}, 55000 ],
+	[ 'CREATE TRIGGER "RI_htable_' . '0' x 24 . qq{_to" $attach}, 1 ],
 	[ qq{CREATE OR REPLACE TRIGGER "${id}_from" $attach} =~ s/ON x/ON file/r =~ s/NEW.id/NEW.entry/r, 42501 ],
 	map { [ $_, 42501 ] } 'ALTER TABLE x ADD FOREIGN KEY (id) REFERENCES entry',
 	'ALTER TABLE file DROP CONSTRAINT file_entry_fkey', 'ALTER TABLE file RENAME CONSTRAINT file_entry_fkey TO k';
@@ -242,9 +243,25 @@ ALTER TABLE file ALTER CONSTRAINT file_entry_fkey INITIALLY DEFERRED;
 CREATE FUNCTION act() RETURNS int BEGIN ATOMIC $orphan RETURNING 1; END; CREATE MATERIALIZED VIEW m AS SELECT act()
 SQL
 
+my $no_scans = q{ALTER FOREIGN TABLE entry OPTIONS (full_scan 'error')};
+is(tried("$no_scans; ALTER TABLE entry VALIDATE CONSTRAINT entry_feed_fkey, ADD FOREIGN KEY (feed) REFERENCES feed;"
+	. " $keys"), 3, 'keys are added and validated regardless of full_scan');
+is(tried("$no_scans; ALTER TABLE entry ADD FOREIGN KEY (id) REFERENCES feed") . ' '
+	. tried("$no_scans; SELECT sum(feed) FROM entry"), '23503 0A000', '... which applies again after a violation');
+
 # ---- dumps ----
 
 my $copy = "$t->{database}_copy";
+for ([ 'entry', "$cascade; TRUNCATE feed; SELECT count(*) FROM feed", 0 ],
+	[ 'file', 'DELETE FROM entry WHERE id = 2; UPDATE entry SET id = 999 WHERE id = 3', 1 ])
+{
+	my ($without, $sql, $result) = @$_;
+	$t->connect->do($_) for "DROP DATABASE IF EXISTS $copy", "CREATE DATABASE $copy";
+	system('bash', '-c', 'pg_dump -T $2 $0 | psql -Xq $1 >/dev/null 2>&1', $t->{database}, $copy, $without);
+	my $partial = DBI->connect("dbi:Pg:dbname=$copy", '', '', { RaiseError => 1, PrintError => 0 });
+	is(tried($sql, $partial), $result, "a dump without the referring table \"$without\" leaves no key");
+	$partial->disconnect;
+}
 $db->do($_) for q{SELECT htable_add_parent('entry')}, 'RESET ROLE', "DROP DATABASE IF EXISTS $copy",
 	"CREATE DATABASE $copy";
 is(system('bash', '-ec', 'dump=$(mktemp); trap \'rm $dump\' EXIT; pg_dump -Fc -f $dump $0; pg_restore -j4 -d $1 $dump;'
