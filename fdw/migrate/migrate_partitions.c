@@ -149,11 +149,32 @@ htable_check_partition_of_added_parent(Oid parent, Oid added)
 			 errdetail("With a second partition, aggregates are not pushed down, and the parent cannot be removed.")));
 }
 
+/* PostgreSQL takes no invalid index as a replica identity, so it publishes changes without one. */
+static void
+warn_of_lost_replica_identity(const char *condition)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_query_oids(InvalidOid, psprintf(
+		"SELECT DISTINCT c.oid FROM pg_publication p, pg_get_publication_tables(pubname::text) t "
+		"JOIN pg_class c ON c.oid = t.relid JOIN pg_index ON indrelid = c.oid, pg_partition_tree(c.oid) l "
+		"JOIN pg_foreign_table ON ftrelid = l.relid WHERE %s AND pubviaroot AND (pubupdate OR pubdelete) "
+		"AND NOT indisvalid AND (relreplident = 'd' AND indisprimary OR indisreplident) "
+		"AND EXISTS (SELECT FROM pg_partition_tree(c.oid) JOIN pg_class o ON o.oid = relid WHERE o.relkind = 'r') "
+		"ORDER BY 1", condition)))
+		ereport(WARNING,
+				(errmsg("subscribers will stop at the first UPDATE or DELETE of table \"%s\"",
+						get_rel_name(lfirst_oid(lc))),
+				 errdetail("A table with a foreign partition cannot use its key as its replica identity."),
+				 errhint("Give the table REPLICA IDENTITY FULL, or turn off publish_via_partition_root.")));
+}
+
 void
 htable_warn_of_published_partitions(const char *condition)
 {
 	ListCell   *lc;
 
+	warn_of_lost_replica_identity(condition);
 	foreach(lc, htable_query_oids(InvalidOid, psprintf(
 		"SELECT DISTINCT ftrelid FROM pg_publication p, pg_foreign_table, pg_partition_ancestors(ftrelid) "
 		"JOIN pg_class c ON c.oid = relid WHERE %s AND relkind = 'p' AND (puballtables "

@@ -10,7 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMove qw(dump_of);
-use HTableTest qw(how_many wait_for);
+use HTableTest qw(how_many messages_of wait_for);
 use HTableUtils qw(outcome pick state_of);
 use Test::More;
 
@@ -164,6 +164,13 @@ for my $sql (@local)
 	my $new = $t->connect;
 	$new->do("SET search_path = app, public; $sql");
 	is(outcome($new, 'SELECT count(*) FROM htable_get_connections() c WHERE rpcs > 0'), 0, "no RPC: $sql");
+}
+my $publish = 'CREATE PUBLICATION p FOR TABLE event WITH (publish_via_partition_root%s)';
+for ([ sprintf($publish, ''), 1 ], [ sprintf($publish, q{, publish = 'insert'}), 0 ],
+	[ sprintf($publish, ' = off'), 0 ], [ 'ALTER TABLE event REPLICA IDENTITY FULL;' . sprintf($publish, ''), 0 ])
+{
+	is(0 + messages_of($db, "BEGIN; SET LOCAL client_min_messages = warning; $_->[0]; ROLLBACK") =~ /subscribers will/,
+		$_->[1], "the warning of a lost replica identity: $_->[0]");
 }
 $db->do('DROP INDEX m1_n_idx');
 $db->do(q{ALTER SERVER hbase OPTIONS (SET quorum '127.0.0.1:1', operation_timeout '1s')});
