@@ -149,34 +149,29 @@ refuse_with_index(FunctionCallInfo fcinfo, const char *obstacle)
 	htable_session_release_owned(connection);
 }
 
-/* Refuses to remove cells of a family that a foreign table with own indexes or foreign keys shows. */
+/*
+ * Refuses to remove cells of a family that a foreign table with own indexes or foreign keys shows.  For keys that
+ * includes a new family, since a column may be declared before its family exists.
+ */
 static void
-refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
+refuse_loss_of_cells(FunctionCallInfo fcinfo, rc_bytes family, bool is_new)
 {
 	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
-	Oid			relid;
+	Oid			relid = InvalidOid;
 
 	htable_keys_before_family_loss(connection, table_name, family);
-	relid = htable_table_with_other_index(connection, table_name, InvalidOid);
-	htable_refuse_if_indexes_in_doubt(htable_session_server(connection), table_name);
+	if (!is_new)
+	{
+		relid = htable_table_with_other_index(connection, table_name, InvalidOid);
+		htable_refuse_if_indexes_in_doubt(htable_session_server(connection), table_name);
+	}
 	htable_session_release_owned(connection);
 	if (!OidIsValid(relid))
 		return;
 	relation_close(htable_open_relation(relid), NoLock);
 	if (htable_mapping_reads_family(htable_mapping_make(relid), family))
 		htable_refuse_bypass_of_indexes(relid, "Rows would lose cells without getting new entries.", "Drop the indexes first.");
-}
-
-/* A column may be declared before its family exists. */
-static void
-refuse_new_ttl_with_foreign_keys(FunctionCallInfo fcinfo, rc_bytes family)
-{
-	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
-
-	htable_keys_before_family_loss(connection, table_name, family);
-	htable_session_release_owned(connection);
 }
 
 static void
@@ -472,7 +467,7 @@ htable_alter_family(PG_FUNCTION_ARGS)
 	if (wanted.change == RC_FAMILY_DROP)
 	{
 		refuse_with_index(fcinfo, "It would keep the values of the dropped family.");
-		refuse_with_own_index(fcinfo, wanted.family->name);
+		refuse_loss_of_cells(fcinfo, wanted.family->name, false);
 	}
 	for (size_t i = 0; i < wanted.family->nattributes; i++)
 	{
@@ -480,12 +475,8 @@ htable_alter_family(PG_FUNCTION_ARGS)
 			continue;
 		if (wanted.change == RC_FAMILY_ALTER)
 			refuse_with_index(fcinfo, "Its entries and their rows would expire at different times.");
-		if (atoi((const char *) wanted.family->attributes[i].value.data) == RC_TTL_FOREVER)
-			continue;
-		if (wanted.change == RC_FAMILY_ALTER)
-			refuse_with_own_index(fcinfo, wanted.family->name);
-		else
-			refuse_new_ttl_with_foreign_keys(fcinfo, wanted.family->name);
+		if (atoi((const char *) wanted.family->attributes[i].value.data) != RC_TTL_FOREVER)
+			refuse_loss_of_cells(fcinfo, wanted.family->name, wanted.change == RC_FAMILY_ADD);
 	}
 	how.removes_rows = wanted.change == RC_FAMILY_DROP;
 	how.family = wanted.family->name;

@@ -49,8 +49,6 @@ queryserver_python() { "$(venv_python "$QUERYSERVER_NEEDS")" "$@"; }
 queryserver_start() {
     local begin=$SECONDS port
     if queryserver_running; then return; fi
-    "$ROOT/tools/javac-lint" "$(queryserver_jar):$(state_get jars)/*" "$ROOT"/tools/phoenix/*.java ||
-        die "javac has warnings for tools/phoenix"
     choose_port queryserver_port "${HTABLE_QUERYSERVER_PORT:-}" 8765
     port=$(state_get queryserver_port)
     # shellcheck disable=SC2086

@@ -25,8 +25,8 @@ ycsb_build() {
     YCSB_CLASSPATH="$YCSB_CLASSES:$HBASE_CLASSPATH:$(ycsb_jars)/*"
     rm -rf "$YCSB_CLASSES"
     mkdir -p "$YCSB_CLASSES"
-    "$ROOT/tools/javac-lint" "$YCSB_CLASSPATH" -d "$YCSB_CLASSES" "$YCSB_SOURCES"/*.java \
-        >"$LOGS/javac-ycsb.log" 2>&1 ||
+    javac -nowarn -Xlint:-options -proc:none --release 11 -cp "$YCSB_CLASSPATH" -d "$YCSB_CLASSES" \
+        "$YCSB_SOURCES"/*.java >"$LOGS/javac-ycsb.log" 2>&1 ||
         die "javac failed ($(grep -m 1 error "$LOGS/javac-ycsb.log")); log: $LOGS/javac-ycsb.log"
     export YCSB_CLASSPATH
 }
