@@ -5,8 +5,6 @@
 #include "base.h"
 
 #include "access/xact.h"
-#include "miscadmin.h"
-#include "utils/guc.h"
 #include "utils/resowner.h"
 
 ErrorData *
@@ -68,7 +66,6 @@ typedef struct ValueCall
 {
 	void	   *(*run) (void *);
 	void	   *arg;
-	bool		fixes_search_path;
 	void	   *result;
 } ValueCall;
 
@@ -76,11 +73,8 @@ static bool
 call_and_store_result(void *arg)
 {
 	ValueCall  *call = arg;
-	int			level = call->fixes_search_path ? htable_use_neutral_settings() : 0;
 
 	call->result = call->run(call->arg);
-	if (call->fixes_search_path)
-		AtEOXact_GUC(true, level);
 	return true;
 }
 
@@ -88,17 +82,15 @@ call_and_store_result(void *arg)
  * Evaluates an expression, and catches its rejection of a value.  Built-in functions leak nothing but memory when they
  * reject one.  Other functions need a subtransaction, which a parallel query cannot start, so there their errors end
  * the query.
- *
- * The query of a foreign key runs as the table's owner, so there they must not use the caller's search_path.
  */
 void *
 htable_try_evaluate(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
 {
-	ValueCall	call = {run, arg, !is_built_in && InNoForceRLSOperation()};
+	ValueCall	call = {run, arg};
 	ErrorData  *error;
 
 	if (!is_built_in && IsInParallelMode())
-		return call.fixes_search_path ? NULL : run(arg);
+		return run(arg);
 	error = htable_attempt(call_and_store_result, &call, !is_built_in);
 	if (error == NULL)
 		return call.result;

@@ -69,11 +69,11 @@ htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra,
 	return true;
 }
 
-static bool
-function_has_set_clause(HeapTuple function, TupleDesc desc, const char *name)
+bool
+htable_function_has_set_clause(HeapTuple function, const char *name)
 {
 	bool		isnull;
-	Datum		clauses = heap_getattr(function, Anum_pg_proc_proconfig, desc, &isnull);
+	Datum		clauses = SysCacheGetAttr(PROCOID, function, Anum_pg_proc_proconfig, &isnull);
 	const char *prefix = psprintf("%s=", name);
 	Datum	   *items = NULL;
 	int			n = 0;
@@ -120,7 +120,7 @@ running_function_sets_guc(Oid role, const char *name)
 
 		if (!fits || !function_may_be_on_call_stack(function, stack))
 			continue;
-		sets = function_has_set_clause(tuple, RelationGetDescr(catalog), name);
+		sets = htable_function_has_set_clause(tuple, name);
 		if (!sets)
 			break;
 	}

@@ -215,7 +215,7 @@ set_io_functions(HtableCodecState *state, bool uses_io)
 	if (uses_io && !is_plain_type(state->base_type))
 	{
 		state->reads_settings = true;
-		state->has_inner_domain = htable_type_has_inner_domain(state->base_type);
+		state->input_runs_user_code = htable_input_runs_user_code(state->base_type);
 		state->reads_clock = htable_contains_type(state->base_type, is_clock_type);
 	}
 }

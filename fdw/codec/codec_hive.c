@@ -269,7 +269,7 @@ text_kind(Oid typid)
 const HtableCodecKind *
 htable_hive_kind(HtableCodecState *state, const char *column_name)
 {
-	HtableColumnOptions options = {.encoding = HTABLE_ENCODING_HIVE};
+	HtableColumnOptions options = {.encoding = HTABLE_ENCODING_HIVE,.is_checked_on_write = state->is_checked_on_write};
 	Oid			element = get_element_type(state->base_type);
 
 	if (!OidIsValid(element))

@@ -478,7 +478,7 @@ must_skip_domains(const HtableCodecState *state)
 static void
 input_raising(HtableCodecState *state, char *string, Datum *value)
 {
-	*value = state->has_inner_domain && must_skip_domains(state) ?
+	*value = state->input_runs_user_code && must_skip_domains(state) ?
 		htable_input_without_domains(string, state->base_type, state->base_typmod) :
 		InputFunctionCall(&state->codec.typinput, string, state->codec.typioparam, state->base_typmod);
 }
@@ -486,7 +486,7 @@ input_raising(HtableCodecState *state, char *string, Datum *value)
 static bool
 input_plain(HtableCodecState *state, char *string, Datum *value, HtableBadValue *bad)
 {
-	if (bad == NULL || (state->has_inner_domain && must_skip_domains(state)))
+	if (bad == NULL || (state->input_runs_user_code && must_skip_domains(state)))
 	{
 		input_raising(state, string, value);
 		return true;

@@ -50,7 +50,7 @@ typedef struct HtableCodecState
 	MemoryContext context;		/* lives as long as the codec */
 	bool		reads_settings; /* the type's text form depends on settings such as DateStyle */
 	bool		reads_clock;	/* the type's input function accepts words such as 'now' */
-	bool		has_inner_domain;	/* the type's input function checks a domain */
+	bool		input_runs_user_code;	/* see htable_input_runs_user_code */
 	bool		is_checked_on_write;	/* a foreign key's query need not check domains; see nested_types.c */
 } HtableCodecState;
 
@@ -185,10 +185,10 @@ extern void htable_postgres_refuse_key_value(const char *shown, const char *hint
 
 /* ---- nested_types.c ---- */
 
-/* Does an array, composite type or range have a domain among its members, at any depth? */
-extern bool htable_type_has_inner_domain(Oid typid);
+/* Does an array, composite type or range contain a domain, or a range with a user's operator class? */
+extern bool htable_input_runs_user_code(Oid typid);
 
-/* Works as the type's input function, but checks no domain.  Raises 0A000 for a multirange of a domain. */
+/* Works as the type's input function, but checks no domain. */
 extern Datum htable_input_without_domains(char *string, Oid typid, int32 typmod);
 
 /* ---- codec_io.c, for the decoders ---- */

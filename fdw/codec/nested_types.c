@@ -12,15 +12,20 @@
 #include "codec_kind.h"
 
 #include "access/htup_details.h"
+#include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/multirangetypes.h"
 #include "utils/rangetypes.h"
 #include "utils/typcache.h"
+
+#define WHITE_SPACE		" \t\n\r\v\f"
 
 static bool
 row_contains_type(Oid typid, bool (*test) (Oid typid))
@@ -45,7 +50,7 @@ htable_contains_type(Oid typid, bool (*test) (Oid typid))
 	Oid			element = get_element_type(base);
 
 	check_stack_depth();
-	if (base != typid && test(typid))
+	if (test(base) || (base != typid && test(typid)))
 		return true;
 	if (OidIsValid(element))
 		return htable_contains_type(element, test);
@@ -53,15 +58,15 @@ htable_contains_type(Oid typid, bool (*test) (Oid typid))
 		return htable_contains_type(get_range_subtype(base), test);
 	if (type_is_multirange(base))
 		return htable_contains_type(get_multirange_range(base), test);
-	if (get_typtype(base) == TYPTYPE_COMPOSITE)
-		return row_contains_type(base, test);
-	return test(base);
+	return get_typtype(base) == TYPTYPE_COMPOSITE && row_contains_type(base, test);
 }
 
+/* Is it a domain, or a range whose bounds a user's function compares? */
 static bool
-is_domain(Oid typid)
+input_runs_user_code(Oid typid)
 {
-	return get_typtype(typid) == TYPTYPE_DOMAIN;
+	return get_typtype(typid) == TYPTYPE_DOMAIN || (type_is_range(typid) &&
+			lookup_type_cache(typid, TYPECACHE_RANGE_INFO)->rng_cmp_proc_finfo.fn_oid >= FirstNormalObjectId);
 }
 
 static Datum
@@ -106,50 +111,108 @@ input_composite(char *string, Oid typid)
 	return HeapTupleGetDatum(heap_form_tuple(desc, values, nulls));
 }
 
-static Datum
-input_array(char *string, Oid typid, int32 typmod)
+/* Exchanges commas and the delimiter, so that an array of text can be split where an array of boxes would be. */
+static char *
+exchange_delimiter(char *string, char delimiter)
 {
-	const TypeCacheEntry *element = lookup_type_cache(get_element_type(typid), 0);
-	Oid			base = getBaseTypeAndTypmod(element->type_id, &typmod);
-	bool		is_nested = htable_contains_type(base, is_domain);
-	ArrayType  *array = DatumGetArrayTypeP(OidInputFunctionCall(F_ARRAY_IN, string, is_nested ? TEXTOID : base,
-																is_nested ? -1 : typmod));
+	for (char *c = string; *c != '\0'; c++)
+		*c = *c == ',' ? delimiter : *c == delimiter ? ',' : *c;
+	return string;
+}
+
+static Datum
+input_array(const char *string, Oid typid, int32 typmod)
+{
+	Oid			element = get_element_type(typid);
+	int16		length;
+	bool		is_by_value;
+	char		alignment;
+	char		delimiter;
+	ArrayType  *array;
 	Datum	   *values;
 	bool	   *nulls;
 	int			n;
 
-	/* The base type's own array has the right delimiter, which is not a comma for a box. */
-	if (!is_nested)
-	{
-		ARR_ELEMTYPE(array) = element->type_id;
-		return PointerGetDatum(array);
-	}
+	get_type_io_data(element, IOFunc_input, &length, &is_by_value, &alignment, &delimiter, &(Oid) {0}, &(Oid) {0});
+	array = DatumGetArrayTypeP(OidInputFunctionCall(F_ARRAY_IN, exchange_delimiter(pstrdup(string), delimiter),
+													TEXTOID, -1));
 	deconstruct_array(array, TEXTOID, -1, false, TYPALIGN_INT, &values, &nulls, &n);
 	for (int i = 0; i < n; i++)
-		values[i] = input_member(values[i], nulls[i], base, typmod);
+	{
+		if (!nulls[i])
+			values[i] = htable_input_without_domains(exchange_delimiter(TextDatumGetCString(values[i]), delimiter),
+													 element, typmod);
+	}
 	return PointerGetDatum(construct_md_array(values, nulls, ARR_NDIM(array), ARR_DIMS(array), ARR_LBOUND(array),
-											  element->type_id, element->typlen, element->typbyval, element->typalign));
+											  element, length, is_by_value, alignment));
 }
 
 /* The bounds of a range are quoted like the members of a composite value. */
 static Datum
 input_range(char *string, Oid typid)
 {
-	TypeCacheEntry *range = lookup_type_cache(typid, TYPECACHE_RANGE_INFO);
-	int			len = (int) strlen(string);
+	TypeCacheEntry *type = lookup_type_cache(typid, TYPECACHE_RANGE_INFO);
 	RangeBound	bounds[2];
 	Datum		values[2];
 	bool		nulls[2];
+	RangeType  *range;
+	int			level;
+	int			len;
 
-	if (strcmp(string, RANGE_EMPTY_LITERAL) == 0)
-		return PointerGetDatum(make_empty_range(range));
-	split_record(psprintf("(%.*s)", Max(len - 2, 0), string + Min(len, 1)), 2, values, nulls);
+	string += strspn(string, WHITE_SPACE);
+	for (len = (int) strlen(string); len > 0 && strchr(WHITE_SPACE, string[len - 1]) != NULL;)
+		len--;
+	if (pg_strcasecmp(pnstrdup(string, len), RANGE_EMPTY_LITERAL) == 0)
+		return PointerGetDatum(make_empty_range(type));
+	if (len < 2 || strchr("[(", string[0]) == NULL || strchr("])", string[len - 1]) == NULL)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+						errmsg("malformed range literal: \"%s\"", string)));
+	split_record(psprintf("(%.*s)", len - 2, string + 1), 2, values, nulls);
 	for (int i = 0; i < 2; i++)
 		bounds[i] = (RangeBound) {
-			input_member(values[i], nulls[i], range->rngelemtype->type_id, -1), nulls[i],
+			input_member(values[i], nulls[i], type->rngelemtype->type_id, -1), nulls[i],
 			!nulls[i] && (i == 0 ? string[0] == '[' : string[len - 1] == ']'), i == 0
 		};
-	return PointerGetDatum(compat_make_range(range, &bounds[0], &bounds[1]));
+	/* The bounds are compared only to check their order. */
+	level = htable_use_neutral_settings();
+	range = compat_make_range(type, &bounds[0], &bounds[1]);
+	AtEOXact_GUC(true, level);
+	return PointerGetDatum(range);
+}
+
+/* A range ends at the first closing bracket that is neither quoted nor escaped. */
+static Datum
+input_multirange(const char *string, Oid typid)
+{
+	TypeCacheEntry *type = lookup_type_cache(typid, TYPECACHE_MULTIRANGE_INFO)->rngtype;
+	RangeType **ranges = palloc_array(RangeType *, strlen(string) + 1);
+	const char *start = NULL;
+	bool		is_quoted = false;
+	int			n = 0;
+	MultirangeType *multirange;
+	int			level;
+
+	for (const char *c = string; *c != '\0'; c++)
+	{
+		if (start == NULL)
+			start = *c == '[' || *c == '(' ? c : NULL;
+		else if (*c == '\\' && c[1] != '\0')
+			c++;
+		else if (*c == '"')
+			is_quoted = !is_quoted;
+		else if (!is_quoted && (*c == ']' || *c == ')'))
+		{
+			ranges[n++] = DatumGetRangeTypeP(input_range(pnstrdup(start, c + 1 - start), type->type_id));
+			start = NULL;
+		}
+	}
+	if (start != NULL || string[strspn(string, WHITE_SPACE)] != '{')
+		ereport(ERROR, (errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+						errmsg("malformed multirange literal: \"%s\"", string)));
+	level = htable_use_neutral_settings();
+	multirange = make_multirange(typid, type, n, ranges);
+	AtEOXact_GUC(true, level);
+	return PointerGetDatum(multirange);
 }
 
 Datum
@@ -159,22 +222,19 @@ htable_input_without_domains(char *string, Oid typid, int32 typmod)
 	Oid			parameter;
 
 	typid = getBaseTypeAndTypmod(typid, &typmod);
-	if (!htable_contains_type(typid, is_domain))
+	if (!htable_contains_type(typid, input_runs_user_code))
 	{
 		getTypeInputInfo(typid, &input, &parameter);
 		return OidInputFunctionCall(input, string, parameter, typmod);
 	}
 	if (type_is_multirange(typid))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("a foreign key cannot read a value of type %s", format_type_be(typid)),
-				 errdetail("The constraints of a domain within a multirange would run as the table's owner.")));
+		return input_multirange(string, typid);
 	return type_is_array(typid) ? input_array(string, typid, typmod) :
 		type_is_range(typid) ? input_range(string, typid) : input_composite(string, typid);
 }
 
 bool
-htable_type_has_inner_domain(Oid typid)
+htable_input_runs_user_code(Oid typid)
 {
-	return htable_contains_type(getBaseType(typid), is_domain);
+	return htable_contains_type(getBaseType(typid), input_runs_user_code);
 }

@@ -9,6 +9,7 @@
 
 #include "access/table.h"
 #include "access/transam.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -64,13 +65,18 @@ key_part_decodes_losslessly(const HtableColumn *column)
  * Returns whether the scan must not run a function of a generation expression.  A query on a local table runs no such
  * expression, so its role need not trust the table's owner.  Hence only built-in functions are run, and those that the
  * role may execute and that it or a superuser owns.
+ *
+ * The query of a foreign key runs as the table's owner with the caller's search_path.  The caller must not choose what
+ * a name in the function means, and any other path could change its result.  So there a function must be written in C,
+ * or set its own path.
  */
 static bool
 function_is_untrusted(Oid function, void *arg)
 {
 	GenerationExprContext *context = arg;
 	HeapTuple	tuple;
-	Oid			owner;
+	Form_pg_proc form;
+	bool		is_trusted;
 
 	if (function < FirstUnpinnedObjectId)
 		return false;
@@ -80,10 +86,12 @@ function_is_untrusted(Oid function, void *arg)
 	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for function %u", function);
-	owner = ((Form_pg_proc) GETSTRUCT(tuple))->proowner;
+	form = (Form_pg_proc) GETSTRUCT(tuple);
+	is_trusted = (form->proowner == GetUserId() || superuser_arg(form->proowner)) &&
+		(!InNoForceRLSOperation() || form->prolang == INTERNALlanguageId || form->prolang == ClanguageId ||
+		 htable_function_has_set_clause(tuple, "search_path"));
 	ReleaseSysCache(tuple);
-	return (owner != GetUserId() && !superuser_arg(owner)) ||
-		compat_function_aclcheck(function, GetUserId(), ACL_EXECUTE) != ACLCHECK_OK;
+	return !is_trusted || compat_function_aclcheck(function, GetUserId(), ACL_EXECUTE) != ACLCHECK_OK;
 }
 
 /* Returns whether the type's text form is independent of all settings. */

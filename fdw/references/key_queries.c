@@ -3,7 +3,7 @@
  *		Builds and runs the queries of a foreign key, by the rules of PostgreSQL's ri_triggers.c.
  *
  * Each runs as the owner of its table and without row security.  All its names are qualified, and reading
- * its rows runs no function under the caller's search_path (codec/nested_types.c, htable_try_evaluate).  As with
+ * its rows runs no function under the caller's search_path (codec/nested_types.c, plan/clause_computed.c).  As with
  * local tables, that path affects the constraints and triggers of a cascade.  Its AFTER triggers join the caller's
  * statement.
  */
@@ -318,8 +318,10 @@ prepare_query(HtableKeyTrigger *trigger, const HtableKeyEnd *target, HtableKeyQu
 	/* No event trigger watches the options that a table inherits from its server. */
 	if ((reason = htable_why_table_cannot_have_keys(target->relid)) != NULL)
 		htable_refuse_key(trigger->key->name, reason);
+	/* A new value keeps its domain, or assigning it would check that again as the owner. */
 	for (int i = 0; i < nvalues; i++)
-		types[i] = list_nth_oid(trigger->types, i % width);
+		types[i] = query == HTABLE_KEY_SET_NEW_VALUES && i >= width ? column_of(trigger->end, i % width).declared_type :
+			list_nth_oid(trigger->types, i % width);
 	if ((plan = SPI_prepare(query_sql(target, query, nrows), nvalues, types)) == NULL)
 		elog(ERROR, "could not prepare a query of foreign key \"%s\"", trigger->key->name);
 	if (nrows == 1)
