@@ -160,7 +160,8 @@ warn_of_lost_replica_identity(const char *condition)
 		"JOIN pg_class c ON c.oid = t.relid JOIN pg_index ON indrelid = c.oid, pg_partition_tree(c.oid) l "
 		"JOIN pg_foreign_table ON ftrelid = l.relid WHERE %s AND pubviaroot AND (pubupdate OR pubdelete) "
 		"AND NOT indisvalid AND (relreplident = 'd' AND indisprimary OR indisreplident) "
-		"AND EXISTS (SELECT FROM pg_partition_tree(c.oid) JOIN pg_class o ON o.oid = relid WHERE o.relkind = 'r') "
+		"AND (NOT EXISTS (SELECT FROM pg_options_to_table(ftoptions) WHERE option_name = 'added_parent') OR "
+		"EXISTS (SELECT FROM pg_partition_tree(c.oid) JOIN pg_class o ON o.oid = relid WHERE o.relkind = 'r')) "
 		"ORDER BY 1", condition)))
 		ereport(WARNING,
 				(errmsg("subscribers will stop at the first UPDATE or DELETE of table \"%s\"",

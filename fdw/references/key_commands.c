@@ -303,7 +303,7 @@ check_redeclared_table(const HtableMapping *before)
 	ListCell   *lc;
 
 	foreach(lc, keys)
-		htable_check_changed_row_key(before, lfirst(lc));
+		htable_check_changed_columns(before, lfirst(lc));
 	if (keys == NIL || !htable_check_changed_families(before, ((const HtableForeignKey *) linitial(keys))->name))
 		return;
 	foreach(lc, keys)
@@ -402,7 +402,10 @@ drop_incomplete_keys(const Node *stmt)
 		List	   *rest = htable_stored_key_triggers(InvalidOid, psprintf("%s_from", id));
 		const HtableStoredTrigger *trigger;
 
-		if (rest == NIL && drops_trigger)
+		/* What a dump without the referring table has left is no key. */
+		if (rest == NIL && drops_trigger &&
+			htable_query(InvalidOid, psprintf("SELECT 1 FROM pg_event_trigger_dropped_objects() "
+											  "WHERE address_names[3] = '%s_from'", id)) != NIL)
 			rest = htable_stored_key_triggers(InvalidOid, psprintf("%s_to", id));
 		if ((trigger = rest != NIL ? linitial(rest) : NULL) == NULL)
 			htable_drop_key_triggers(id);

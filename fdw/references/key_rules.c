@@ -4,6 +4,7 @@
  */
 #include "references.h"
 #include "fdw/plan/plan.h"
+#include "fdw/source/source.h"
 
 #include "access/table.h"
 #include "access/transam.h"
@@ -155,6 +156,30 @@ attribute_of(const HtableKeyEnd *end, int place)
 						errmsg("column \"%s\" referenced in foreign key constraint does not exist", name)));
 	memcpy(&att, GETSTRUCT(tuple), ATTRIBUTE_FIXED_PART_SIZE);
 	return att;
+}
+
+/* The key's triggers would not notice a value that is written through the other column. */
+static const char *
+why_cell_is_shared(const HtableMapping *table, const HtableKeyEnd *end)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_key_storage(end->relid) == table->relid ? end->columns : NIL)
+	{
+		const HtableColumn *column = htable_mapping_column(table, get_attnum(table->relid, strVal(lfirst(lc))));
+
+		if (column != NULL && htable_column_has_alias(table, column))
+			return psprintf("Another column shows the same cell as column \"%s\".", column->name);
+	}
+	return NULL;
+}
+
+static const char *
+why_cells_are_shared(const HtableMapping *table, const HtableForeignKey *key)
+{
+	const char *reason = why_cell_is_shared(table, &key->from);
+
+	return reason != NULL ? reason : why_cell_is_shared(table, &key->to);
 }
 
 static const char *
@@ -361,11 +386,14 @@ split_row_key_alike(const HtableMapping *a, const HtableMapping *b)
 
 /* The value of a key part depends on where the other parts end. */
 void
-htable_check_changed_row_key(const HtableMapping *before, const HtableForeignKey *key)
+htable_check_changed_columns(const HtableMapping *before, const HtableForeignKey *key)
 {
 	const HtableMapping *after = htable_mapping_make(before->relid);
+	const char *reason = why_cells_are_shared(after, key);
 	List	   *columns = htable_key_storage(key->from.relid) == after->relid ? key->from.columns : NIL;
 
+	if (reason != NULL && why_cells_are_shared(before, key) == NULL)
+		htable_refuse_key(key->name, reason);
 	if (htable_key_storage(key->to.relid) == after->relid)
 		columns = list_concat_copy(columns, key->to.columns);
 	for (int i = 0; i < after->nkeys; i++)
@@ -451,6 +479,7 @@ prepare_table(const HtableForeignKey *key, Oid relid)
 		htable_migrate_set_option(storage, 0, "exclusive", "true");
 	}
 	if ((reason = htable_why_table_cannot_have_keys(relid)) != NULL ||
+		(is_in_hbase && (reason = why_cells_are_shared(htable_mapping_make(storage), key)) != NULL) ||
 		(is_in_hbase && (reason = prepare_hbase_table(storage)) != NULL))
 		htable_refuse_key(key->name, reason);
 	if (is_in_hbase)

@@ -149,8 +149,8 @@ extern void htable_claim_key_name(Oid relid, const char *name);
 /* Asks the master, and warns if the referenced table, which must be in HBase and locked, has been given a TTL. */
 extern void htable_warn_if_referenced_rows_expire(const HtableForeignKey *key);
 
-/* Raises 0A000 if an altered table splits its row key in another way, and the key has a column in it. */
-extern void htable_check_changed_row_key(const HtableMapping *before, const HtableForeignKey *key);
+/* Raises 0A000 if an altered table splits the row key around a key's column anew, or has a second column for it. */
+extern void htable_check_changed_columns(const HtableMapping *before, const HtableForeignKey *key);
 
 /* Raises 0A000 if an altered table has lost a column family, or gained one with a TTL.  Has it gained any other? */
 extern bool htable_check_changed_families(const HtableMapping *before, const char *key_name);

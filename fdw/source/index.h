@@ -161,6 +161,9 @@ extern void htable_uncommitted_entry_add(const HtableIndex *index, CommandId com
 extern bool htable_uncommitted_entries_visit(const HtableIndex *index, const HtableRangeSet *ranges,
 											 bool (*visit) (void *ctx, rc_bytes row_key), void *ctx);
 
+/* Is another column or a map mapped to the same value? */
+extern bool htable_column_has_alias(const HtableMapping *table, const HtableColumn *column);
+
 /* May writing the `written` columns change `column`?  Another column or a map may be mapped to the same cell. */
 extern bool htable_write_may_change_column(const HtableMapping *table, const HtableColumn *column,
 										   const Bitmapset *written);

@@ -109,13 +109,18 @@ htable_why_type_cannot_be_indexed(const char *column, Oid type, int32 typmod, Oi
 	return NULL;
 }
 
+bool
+htable_column_has_alias(const HtableMapping *table, const HtableColumn *column)
+{
+	return htable_write_may_change_column(table, column,
+										  bms_del_member(bms_add_range(NULL, 1, table->natts), column->attnum));
+}
+
 static const char *
 why_column_cannot_be_indexed(const HtableMapping *table, const HtableColumn *column)
 {
-	Bitmapset  *others = bms_del_member(bms_add_range(NULL, 1, table->natts), column->attnum);
-
 	if ((column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_CELL) || column->element > 0 ||
-		htable_write_may_change_column(table, column, others))
+		htable_column_has_alias(table, column))
 		return psprintf("Column \"%s\" is neither a part of the row key nor the only column of a cell.", column->name);
 	if (column->kind == HTABLE_COLUMN_CELL && column->on_bad != HTABLE_ON_BAD_ERROR)
 		return psprintf("Column \"%s\" has the option \"on_bad_value\".", column->name);

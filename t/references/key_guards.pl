@@ -249,6 +249,9 @@ is(tried("$no_scans; ALTER TABLE entry VALIDATE CONSTRAINT entry_feed_fkey, ADD 
 is(tried("$no_scans; ALTER TABLE entry ADD FOREIGN KEY (id) REFERENCES feed") . ' '
 	. tried("$no_scans; SELECT sum(feed) FROM entry"), '23503 0A000', '... which applies again after a violation');
 
+is(tried(q{ALTER TABLE entry ADD again int OPTIONS (column 'd:feed', encoding 'postgres')}), '0A000',
+	'no second column may write the cell of a key');
+
 # ---- dumps ----
 
 my $copy = "$t->{database}_copy";
@@ -260,6 +263,9 @@ for ([ 'entry', "$cascade; TRUNCATE feed; SELECT count(*) FROM feed", 0 ],
 	system('bash', '-c', 'pg_dump -T $2 $0 | psql -Xq $1 >/dev/null 2>&1', $t->{database}, $copy, $without);
 	my $partial = DBI->connect("dbi:Pg:dbname=$copy", '', '', { RaiseError => 1, PrintError => 0 });
 	is(tried($sql, $partial), $result, "a dump without the referring table \"$without\" leaves no key");
+	my $drop = $partial->selectrow_array(q{SELECT format('DROP TRIGGER %I ON %s', tgname, tgrelid::regclass)
+		FROM pg_trigger WHERE tgname ~ '_to$' AND replace(tgname, '_to', '_from') NOT IN (SELECT tgname FROM pg_trigger)});
+	is(state_of($partial, $drop), '', '... and its remaining triggers can be dropped');
 	$partial->disconnect;
 }
 $db->do($_) for q{SELECT htable_add_parent('entry')}, 'RESET ROLE', "DROP DATABASE IF EXISTS $copy",
