@@ -69,8 +69,8 @@ htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra,
 	return true;
 }
 
-bool
-htable_function_has_set_clause(HeapTuple function, const char *name)
+char *
+htable_value_of_set_clause(HeapTuple function, const char *name)
 {
 	bool		isnull;
 	Datum		clauses = SysCacheGetAttr(PROCOID, function, Anum_pg_proc_proconfig, &isnull);
@@ -83,9 +83,9 @@ htable_function_has_set_clause(HeapTuple function, const char *name)
 	for (int i = 0; i < n; i++)
 	{
 		if (pg_strncasecmp(TextDatumGetCString(items[i]), prefix, strlen(prefix)) == 0)
-			return true;
+			return TextDatumGetCString(items[i]) + strlen(prefix);
 	}
-	return false;
+	return NULL;
 }
 
 /* May the function be on this call stack?  The stack shows a function as name(...) or "name", unless it is in C. */
@@ -120,7 +120,7 @@ running_function_sets_guc(Oid role, const char *name)
 
 		if (!fits || !function_may_be_on_call_stack(function, stack))
 			continue;
-		sets = htable_function_has_set_clause(tuple, name);
+		sets = htable_value_of_set_clause(tuple, name) != NULL;
 		if (!sets)
 			break;
 	}

@@ -19,7 +19,6 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/multirangetypes.h"
 #include "utils/rangetypes.h"
@@ -147,16 +146,32 @@ input_array(const char *string, Oid typid, int32 typmod)
 											  element, length, is_by_value, alignment));
 }
 
+static Datum
+assume_ascending_order(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_INT32(-1);
+}
+
+/* Stored bounds and ranges are in order, so a user's function need not compare them. */
+static TypeCacheEntry *
+range_type_without_user_code(Oid typid)
+{
+	TypeCacheEntry *type = palloc_object(TypeCacheEntry);
+
+	*type = *lookup_type_cache(typid, TYPECACHE_RANGE_INFO);
+	if (input_runs_user_code(typid))
+		type->rng_cmp_proc_finfo.fn_addr = assume_ascending_order;
+	return type;
+}
+
 /* The bounds of a range are quoted like the members of a composite value. */
 static Datum
 input_range(char *string, Oid typid)
 {
-	TypeCacheEntry *type = lookup_type_cache(typid, TYPECACHE_RANGE_INFO);
+	TypeCacheEntry *type = range_type_without_user_code(typid);
 	RangeBound	bounds[2];
 	Datum		values[2];
 	bool		nulls[2];
-	RangeType  *range;
-	int			level;
 	int			len;
 
 	string += strspn(string, WHITE_SPACE);
@@ -173,24 +188,18 @@ input_range(char *string, Oid typid)
 			input_member(values[i], nulls[i], type->rngelemtype->type_id, -1), nulls[i],
 			!nulls[i] && (i == 0 ? string[0] == '[' : string[len - 1] == ']'), i == 0
 		};
-	/* The bounds are compared only to check their order. */
-	level = htable_use_neutral_settings();
-	range = compat_make_range(type, &bounds[0], &bounds[1]);
-	AtEOXact_GUC(true, level);
-	return PointerGetDatum(range);
+	return PointerGetDatum(compat_make_range(type, &bounds[0], &bounds[1]));
 }
 
 /* A range ends at the first closing bracket that is neither quoted nor escaped. */
 static Datum
 input_multirange(const char *string, Oid typid)
 {
-	TypeCacheEntry *type = lookup_type_cache(typid, TYPECACHE_MULTIRANGE_INFO)->rngtype;
+	TypeCacheEntry *type = range_type_without_user_code(get_multirange_range(typid));
 	RangeType **ranges = palloc_array(RangeType *, strlen(string) + 1);
 	const char *start = NULL;
 	bool		is_quoted = false;
 	int			n = 0;
-	MultirangeType *multirange;
-	int			level;
 
 	for (const char *c = string; *c != '\0'; c++)
 	{
@@ -209,10 +218,7 @@ input_multirange(const char *string, Oid typid)
 	if (start != NULL || string[strspn(string, WHITE_SPACE)] != '{')
 		ereport(ERROR, (errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
 						errmsg("malformed multirange literal: \"%s\"", string)));
-	level = htable_use_neutral_settings();
-	multirange = make_multirange(typid, type, n, ranges);
-	AtEOXact_GUC(true, level);
-	return PointerGetDatum(multirange);
+	return PointerGetDatum(make_multirange(typid, type, n, ranges));
 }
 
 Datum

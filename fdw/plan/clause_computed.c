@@ -12,11 +12,13 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "common/string.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
 #include "rewrite/rewriteHandler.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
@@ -26,7 +28,10 @@ typedef struct GenerationExprContext
 	const HtableMapping *mapping;
 	List	   *sources;		/* Numbers of the key parts that the expression references. */
 	bool		is_built_in;
+	List	   *callers;		/* OIDs of the functions whose bodies are being examined. */
 } GenerationExprContext;
+
+static bool expr_is_not_computable_walker(Node *node, GenerationExprContext *context);
 
 /* Returns whether decoding a key part yields exactly the value that was inserted, and not merely an equal one. */
 static bool
@@ -62,13 +67,35 @@ key_part_decodes_losslessly(const HtableColumn *column)
 }
 
 /*
+ * The query of a foreign key runs as the table's owner with the caller's search_path.  The caller must not choose what
+ * a name in a function means, and any other path could change its result.  So the function must be written in C, set a
+ * path that prefers no temporary type, or be an expression whose names were resolved when it was created.
+ */
+static bool
+function_ignores_search_path(HeapTuple tuple, GenerationExprContext *context)
+{
+	Form_pg_proc function = (Form_pg_proc) GETSTRUCT(tuple);
+	const char *path = htable_value_of_set_clause(tuple, "search_path");
+	bool		has_no_body;
+	Datum		stored = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_prosqlbody, &has_no_body);
+	const Query *body = has_no_body ? NULL : stringToNode(TextDatumGetCString(stored));
+	bool		is_computable;
+
+	if (function->prolang == INTERNALlanguageId || function->prolang == ClanguageId ||
+		(path != NULL && pg_str_endswith(psprintf(" %s", path), " pg_temp")))
+		return true;
+	if (body == NULL || !IsA(body, Query) || list_member_oid(context->callers, function->oid))
+		return false;
+	context->callers = lappend_oid(context->callers, function->oid);
+	is_computable = !expr_is_not_computable_walker((Node *) linitial_node(TargetEntry, body->targetList)->expr, context);
+	context->callers = list_delete_last(context->callers);
+	return is_computable;
+}
+
+/*
  * Returns whether the scan must not run a function of a generation expression.  A query on a local table runs no such
  * expression, so its role need not trust the table's owner.  Hence only built-in functions are run, and those that the
  * role may execute and that it or a superuser owns.
- *
- * The query of a foreign key runs as the table's owner with the caller's search_path.  The caller must not choose what
- * a name in the function means, and any other path could change its result.  So there a function must be written in C,
- * or set its own path.
  */
 static bool
 function_is_untrusted(Oid function, void *arg)
@@ -88,8 +115,7 @@ function_is_untrusted(Oid function, void *arg)
 		elog(ERROR, "cache lookup failed for function %u", function);
 	form = (Form_pg_proc) GETSTRUCT(tuple);
 	is_trusted = (form->proowner == GetUserId() || superuser_arg(form->proowner)) &&
-		(!InNoForceRLSOperation() || form->prolang == INTERNALlanguageId || form->prolang == ClanguageId ||
-		 htable_function_has_set_clause(tuple, "search_path"));
+		(!InNoForceRLSOperation() || function_ignores_search_path(tuple, context));
 	ReleaseSysCache(tuple);
 	return !is_trusted || compat_function_aclcheck(function, GetUserId(), ACL_EXECUTE) != ACLCHECK_OK;
 }
@@ -111,6 +137,7 @@ node_has_no_hidden_function_calls(Node *node)
 	{
 		case T_List:
 		case T_Const:
+		case T_Param:
 		case T_FuncExpr:
 		case T_NamedArgExpr:
 		case T_OpExpr:
