@@ -139,7 +139,8 @@ extern rc_bytes rc_phoenix_array_get(const rc_phoenix_array *array, size_t i);
  * Elements are numbered from 1: the column's encoded qualifier minus 10.  An element may be absent, or present and
  * NULL.
  *
- * The writer takes elements 1 to n.  An absent element has data == NULL; a NULL value has other data and length 0.
+ * The writer takes elements 1 to n.  An absent element has data == NULL, and is padded with `len` zero bytes; a NULL
+ * value has other data and length 0.
  * The reader returns pointers into the cell, and reports elements beyond the last stored one as absent.  Once a row is
  * opened, access is cheap.
  */
@@ -148,10 +149,16 @@ typedef struct rc_phoenix_row
 	rc_phoenix_elements elements;	/* private */
 } rc_phoenix_row;
 
+/* The value of element 0, with which each written cell begins. */
+#define RC_PHOENIX_ROW_FIRST_BYTE	'x'
+
 extern rc_status rc_phoenix_row_write(const rc_host *host, const rc_bytes *elements, size_t n,
 									  rc_bytes *out);
 extern bool rc_phoenix_row_open(rc_phoenix_row *row, rc_bytes in);
 extern rc_bytes rc_phoenix_row_get(const rc_phoenix_row *row, size_t element, bool *present);
+
+/* Returns where an element or its padding begins.  Those beyond the last one begin where that ends. */
+extern size_t rc_phoenix_row_offset(const rc_phoenix_row *row, size_t element);
 
 /* Returns the number of the last element that the row stores, or 0 if it has none. */
 extern size_t rc_phoenix_row_last(const rc_phoenix_row *row);

@@ -368,6 +368,9 @@ extern rc_filter *rc_filter_column_value(const rc_host *host, rc_bytes family,
 										 bool filter_if_missing);
 extern rc_filter *rc_filter_column_prefix(const rc_host *host, rc_bytes family,
 										  rc_bytes qualifier, rc_bytes prefix);
+/* Compares value.len bytes of the cell from `offset` on, which it must have.  Needs HBase 2.3. */
+extern rc_filter *rc_filter_column_component(const rc_host *host, rc_bytes family, rc_bytes qualifier, int32_t offset,
+											 rc_compare op, rc_bytes value);
 /* Matches a cell that equals `value` or begins with `prefix`.  One filter costs servers less than a list of two. */
 extern rc_filter *rc_filter_column_either(const rc_host *host, rc_bytes family, rc_bytes qualifier,
 										  rc_bytes value, rc_bytes prefix);

@@ -13,31 +13,34 @@
 PG_FUNCTION_INFO_V1(htable_flush);
 PG_FUNCTION_INFO_V1(htable_compact);
 
-static void
-run_chore(HtableConnection *connection, const char *table_name, rc_chore_kind kind, bool wait)
+rc_status
+htable_run_chore(HtableConnection *connection, const char *table_name, rc_chore_kind kind, bool wait, rc_error *failure)
 {
 	rc_bytes	name = {(const uint8_t *) table_name, strlen(table_name)};
 	volatile bool asked = false;
 	rc_chore   *chore;
-	rc_error	err;
+	rc_error	own;
+	rc_error   *err = failure != NULL ? failure : &own;
 	rc_status	status;
 
 	htable_session_set_deadline(connection);
-	status = rc_chore_open(htable_session_client(connection), name, kind, &chore, &err);
+	status = rc_chore_open(htable_session_client(connection), name, kind, &chore, err);
+	if (status != RC_OK && failure == NULL)
+		htable_raise(connection, table_name, err);
 	if (status != RC_OK)
-		htable_raise(connection, table_name, &err);
+		return status;
 	PG_TRY();
 	{
 		bool		now = false;
 
-		while ((status = rc_chore_run(chore, wait, &now, &err)) == RC_INTERRUPTED)
+		while ((status = rc_chore_run(chore, wait, &now, err)) == RC_INTERRUPTED)
 		{
 			asked = now;
 			CHECK_FOR_INTERRUPTS();
 		}
 		asked = now;
-		if (status != RC_OK)
-			htable_raise(connection, table_name, &err);
+		if (status != RC_OK && failure == NULL)
+			htable_raise(connection, table_name, err);
 	}
 	PG_CATCH();
 	{
@@ -50,6 +53,7 @@ run_chore(HtableConnection *connection, const char *table_name, rc_chore_kind ki
 	}
 	PG_END_TRY();
 	rc_chore_close(chore);
+	return status;
 }
 
 /* Arguments 0 and 1 are the names of the server and the table. */
@@ -59,7 +63,7 @@ do_chore(FunctionCallInfo fcinfo, rc_chore_kind kind, bool wait)
 	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-	run_chore(connection, table_name, kind, wait);
+	(void) htable_run_chore(connection, table_name, kind, wait, NULL);
 	htable_session_release_owned(connection);
 }
 

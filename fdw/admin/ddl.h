@@ -21,6 +21,20 @@ extern rc_family_spec *htable_family_read_all(Jsonb *families, int *n);
 /* Parses one family's name, and its attributes from a jsonb object.  Errors: 22023. */
 extern rc_family_spec *htable_family_read(const char *name, Jsonb *attributes);
 
+/* Adds the codec of the server option "compression", if that is set. */
+extern void htable_family_use_server_compression(rc_family_spec *family, HtableConnection *connection);
+
+/* ---- chores.c ---- */
+
+/* Flushes or compacts a table.  An error of HBase is stored in *failure, or raised if that is NULL. */
+extern rc_status htable_run_chore(HtableConnection *connection, const char *table_name, rc_chore_kind kind, bool wait,
+								  rc_error *failure);
+
+/* ---- overview.c ---- */
+
+/* Returns the size of a table's files and MemStores, optionally after a flush, or -1 if HBase does not tell it. */
+extern int64 htable_table_megabytes(HtableConnection *connection, const char *table_name, bool flushes);
+
 /* ---- ddl.c: checks and steps that all changes share ---- */
 
 /* Raises 25006 if the SQL function may not change HBase now. */

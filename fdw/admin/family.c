@@ -35,15 +35,13 @@ typedef struct Attribute
 	const char *choices;		/* between blanks */
 } Attribute;
 
-#define COMPRESSIONS	" NONE GZ SNAPPY LZ4 LZO ZSTD BZIP2 BROTLI LZMA "
-
 static const Attribute known[] = {
 	{"VERSIONS", ATTRIBUTE_INTEGER, 1, INT_MAX},
 	{"MIN_VERSIONS", ATTRIBUTE_INTEGER, 0, INT_MAX},
 	{"TTL", ATTRIBUTE_SECONDS},
 	{"KEEP_DELETED_CELLS", ATTRIBUTE_CHOICE, 0, 0, " FALSE TRUE TTL "},
-	{"COMPRESSION", ATTRIBUTE_CHOICE, 0, 0, COMPRESSIONS},
-	{"COMPRESSION_COMPACT", ATTRIBUTE_CHOICE, 0, 0, COMPRESSIONS},
+	{"COMPRESSION", ATTRIBUTE_CHOICE, 0, 0, HTABLE_HBASE_CODECS},
+	{"COMPRESSION_COMPACT", ATTRIBUTE_CHOICE, 0, 0, HTABLE_HBASE_CODECS},
 	{"DATA_BLOCK_ENCODING", ATTRIBUTE_CHOICE, 0, 0, " NONE PREFIX DIFF FAST_DIFF ROW_INDEX_V1 "},
 	{"COMPRESS_TAGS", ATTRIBUTE_BOOLEAN},
 	{"BLOOMFILTER", ATTRIBUTE_CHOICE, 0, 0, " NONE ROW ROWCOL ROWPREFIX_FIXED_LENGTH "},
@@ -352,4 +350,18 @@ htable_family_read(const char *name, Jsonb *attributes)
 	set_name(family, name);
 	read_attributes(&attributes->root, family);
 	return family;
+}
+
+void
+htable_family_use_server_compression(rc_family_spec *family, HtableConnection *connection)
+{
+	const char *codec = htable_session_options(connection)->compression;
+	rc_attribute *attributes = palloc_array(rc_attribute, family->nattributes + 1);
+
+	if (codec == NULL)
+		return;
+	family->attributes = memcpy(attributes, family->attributes, sizeof(rc_attribute) * family->nattributes);
+	attributes[family->nattributes++] = (rc_attribute) {
+		htable_text_bytes("COMPRESSION"), htable_text_bytes(upper_case(codec))
+	};
 }

@@ -208,7 +208,7 @@ encoded_name(rc_bytes name)
 }
 
 static void
-put_region(View *view, const rc_region_view *region)
+put_region(void *view, const rc_region_view *region)
 {
 	Datum		values[REGIONS_COLUMNS];
 	bool		nulls[REGIONS_COLUMNS] = {false};
@@ -231,33 +231,61 @@ put_region(View *view, const rc_region_view *region)
 	put(view, values, nulls);
 }
 
-static void
-show_regions(View *view)
+/* Calls `visit` for each region of a table.  Errors of HBase are returned. */
+static rc_status
+visit_regions(HtableConnection *connection, const char *table_name,
+			  void (*visit) (void *arg, const rc_region_view *region), void *arg, rc_error *err)
 {
-	rc_bytes	name = {(const uint8_t *) view->name, strlen(view->name)};
 	const rc_region_view *regions;
 	rc_regionlist *list;
-	rc_error	err;
 	rc_status	status;
 	size_t		n;
 
-	status = rc_regionlist_open(htable_session_client(view->connection), name, &list, &err);
+	status = rc_regionlist_open(htable_session_client(connection), htable_text_bytes(table_name), &list, err);
 	if (status != RC_OK)
-		htable_raise(view->connection, view->name, &err);
+		return status;
 	PG_TRY();
 	{
-		while ((status = rc_regionlist_read(list, LOAD_PATIENCE, &regions, &n, &err)) == RC_INTERRUPTED)
+		while ((status = rc_regionlist_read(list, LOAD_PATIENCE, &regions, &n, err)) == RC_INTERRUPTED)
 			CHECK_FOR_INTERRUPTS();
-		if (status != RC_OK)
-			htable_raise(view->connection, view->name, &err);
-		for (size_t i = 0; i < n; i++)
-			put_region(view, &regions[i]);
+		for (size_t i = 0; status == RC_OK && i < n; i++)
+			visit(arg, &regions[i]);
 	}
 	PG_FINALLY();
 	{
 		rc_regionlist_close(list);
 	}
 	PG_END_TRY();
+	return status;
+}
+
+static void
+show_regions(View *view)
+{
+	rc_error	err;
+
+	if (visit_regions(view->connection, view->name, put_region, view, &err) != RC_OK)
+		htable_raise(view->connection, view->name, &err);
+}
+
+static void
+add_region_size(void *arg, const rc_region_view *region)
+{
+	int64	   *megabytes = arg;
+
+	*megabytes = *megabytes < 0 || !region->has_load ? -1 : *megabytes + (int64) (region->files_mb + region->memory_mb);
+}
+
+int64
+htable_table_megabytes(HtableConnection *connection, const char *table_name, bool flushes)
+{
+	int64		megabytes = 0;
+	rc_error	err;
+
+	if (flushes && htable_run_chore(connection, table_name, RC_CHORE_FLUSH, true, &err) != RC_OK)
+		return -1;
+	htable_session_set_deadline(connection);
+	return visit_regions(connection, table_name, add_region_size, &megabytes, &err) == RC_OK ? megabytes : -1;
 }
 
 /* htable_regions(server_name, table_name): a row for each region, in the order of keys. */

@@ -73,8 +73,8 @@ htable_bulk_check_value_is_null(const HtablePendingBulkLoad *load, rc_bytes fami
 	if (kept->value.len > 0 && rc_bytes_equal((rc_bytes) {kept->value.data + 1, kept->value.len - 1}, value))
 		return;
 	htable_bulk_refuse_load(load->table_name,
-							psprintf("A row would keep its value in \"%s:%s\", which a constraint, "
-									 "policy or generated column needs.",
+							psprintf("A row would keep its value in \"%s:%s\", which is a packed cell, or which a "
+									 "constraint, policy or generated column needs.",
 									 htable_show_bytes((const char *) family.data, family.len),
 									 htable_show_bytes((const char *) kept->qualifier.data, kept->qualifier.len)),
 							"Name the column, or use UPDATE.");

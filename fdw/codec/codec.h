@@ -205,6 +205,11 @@ extern bool htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation,
 /* Are values of this type that compare equal always identical, unlike 1.5 and 1.50? */
 extern bool htable_equal_values_are_identical(Oid type, int32 typmod, Oid collation);
 
+/* ---- codec_postgres_text.c ---- */
+
+/* Does encoding "postgres" support the type?  It lacks only internal types whose input function accepts nothing. */
+extern bool htable_postgres_supports_type(Oid typid);
+
 /* ---- lossless.c: encodings that keep every value ---- */
 
 /*

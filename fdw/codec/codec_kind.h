@@ -174,9 +174,6 @@ extern void htable_bound_ordered_numeric(HtableCodec *codec, Datum value, String
 
 /* ---- codec_postgres.c and codec_postgres_text.c ---- */
 
-/* Does encoding "postgres" support the type?  It lacks only internal types whose input function accepts nothing. */
-extern bool htable_postgres_supports_type(Oid typid);
-
 /* Reports bytes that encoding "postgres" would never write (22P03). */
 extern bool htable_postgres_report_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
 

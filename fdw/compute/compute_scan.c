@@ -329,7 +329,8 @@ copy_read_request_of_fallback_scan(AggregateScanState *compute)
 	compute->read = request.read;
 	compute->read.accept = NULL;
 	compute->filters = request.test != NULL;
-	if (request.read.raw || (request.test != NULL && !htable_filterplan_is_exact(request.test)))
+	if (request.read.raw || (request.test != NULL && (!htable_filterplan_is_exact(request.test) ||
+													  htable_filterplan_uses_positions(request.test))))
 		return NULL;
 	return request.is_empty ? htable_ranges_none() : htable_salt_ranges(desc->mapping, request.ranges);
 }

@@ -66,7 +66,7 @@ typedef struct HtableDecoder
 	bool		has_more;		/* The HBase row may yield another SQL row. */
 	const HtableColumn *decoding;	/* The column being decoded, for error messages. */
 	rc_bytes	decoded;		/* The bytes being decoded, for error hints; not set for maps. */
-	const uint8_t *opened;		/* Value of the multi-column Phoenix cell that open_cell has parsed. */
+	const uint8_t *opened;		/* Value of the packed cell that open_cell has parsed. */
 	rc_phoenix_row open_cell;
 
 	/* With the option row_ttl, `live` is the row without the cells before live_since. */

@@ -63,30 +63,45 @@ decode_or_null(HtableDecoder *decoder, HtableColumn *column, rc_bytes value, Dat
 	return false;
 }
 
-/* The part that the column is of a cell in which Phoenix keeps several; false: NULL. */
-static bool
+/* Raises an error, or counts a bad value.  The bytes also belong to other columns, which the role may not read. */
+static pg_noinline bool
+report_bad_packed_cell(HtableDecoder *decoder, const HtableColumn *column, rc_bytes cell, const char *fault)
+{
+	HtableBadValue bad;
+
+	htable_bad_value(column->on_bad == HTABLE_ON_BAD_NULL ? &bad : NULL, ERRCODE_INVALID_BINARY_REPRESENTATION,
+					 "the cell does not have %s: \"%s\"", fault, decoder->unreadable != NULL ? HTABLE_KEY_WITHHELD :
+					 htable_show_bytes((const char *) cell.data, cell.len));
+	count_bad_value(decoder, column, &bad);
+	return false;
+}
+
+/* Replaces a packed cell by the column's element.  Returns false if that is absent. */
+static inline bool
 take_element(HtableDecoder *decoder, const HtableColumn *column, rc_bytes *value)
 {
+	const rc_phoenix_row *cell = &decoder->open_cell;
+	rc_bytes	whole = *value;
 	bool		present;
 
-	/* the other columns of the family look into the same cell */
-	if (decoder->opened != value->data)
+	if (unlikely(whole.len == 0) && htable_codec_empty_is_null(column->codec))
+		return false;
+	/* The cell is opened once for all of its columns. */
+	if (decoder->opened != whole.data)
 	{
 		decoder->opened = NULL;
-		if (!rc_phoenix_row_open(&decoder->open_cell, *value))
-		{
-			HtableBadValue bad;
-
-			htable_bad_value(column->on_bad == HTABLE_ON_BAD_NULL ? &bad : NULL, ERRCODE_INVALID_BINARY_REPRESENTATION,
-							 "the cell does not have Phoenix's format for several columns: \"%s\"",
-							 htable_show_bytes((const char *) value->data, value->len));
-			count_bad_value(decoder, column, &bad);
-			return false;
-		}
-		decoder->opened = value->data;
+		if (!rc_phoenix_row_open(&decoder->open_cell, whole))
+			return report_bad_packed_cell(decoder, column, whole, "Phoenix's format for several columns");
+		decoder->opened = whole.data;
 	}
-	*value = rc_phoenix_row_get(&decoder->open_cell, column->element, &present);
-	return present && value->len > 0;
+	*value = decoder->decoded = rc_phoenix_row_get(cell, column->element, &present);
+	/* Filters would miss such a row. */
+	if (column->position > 0 &&
+		unlikely(present ? value->data != whole.data + column->position :
+				 column->element > rc_phoenix_row_last(cell) ||
+				 rc_phoenix_row_offset(cell, column->element) != column->position))
+		return report_bad_packed_cell(decoder, column, whole, "this column at its \"position\"");
+	return present;
 }
 
 void
@@ -98,19 +113,11 @@ htable_shape_decode_cell(HtableDecoder *decoder, const HtableWanted *wanted, rc_
 
 	if (i < 0)
 		return;
-	if (htable_codec_is_null(codec, value))
-	{
-		slot->tts_isnull[i] = true;
-		return;
-	}
 	decoder->decoding = column;
 	decoder->decoded = value;
-	if (unlikely(column->element > 0) && !take_element(decoder, column, &value))
-	{
-		decoder->decoding = NULL;
-		return;
-	}
-	if (unlikely(column->on_bad == HTABLE_ON_BAD_NULL))
+	if ((column->element > 0 && !take_element(decoder, column, &value)) || htable_codec_is_null(codec, value))
+		slot->tts_isnull[i] = true;
+	else if (unlikely(column->on_bad == HTABLE_ON_BAD_NULL))
 		slot->tts_isnull[i] = !decode_or_null(decoder, column, value, &slot->tts_values[i]);
 	else
 		slot->tts_isnull[i] = !codec->decode(codec, (const char *) value.data, value.len,
@@ -255,7 +262,7 @@ htable_shape_row_store(HtableDecoder *decoder, TupleTableSlot *slot)
 			continue;
 		do
 			htable_shape_decode_cell(decoder, &decoder->wanted[place], cell->value, slot);
-		while (unlikely(decoder->wanted[place++].is_shared));
+		while (decoder->wanted[place++].is_shared);
 		guess = place;
 	}
 	return true;

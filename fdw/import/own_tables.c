@@ -13,14 +13,20 @@
 
 #define POSTGRES_DOUBT	"encoding postgres?"
 
-/* Is this the row marker "_"?  htable_move adds underscores while a column has that name. */
+/* htable_move adds underscores to the row marker "_" while a column has that name. */
 static bool
-is_own_row_marker(const HtableSampledColumn *column)
+has_name_of_own_marker(const HtableSampledColumn *column)
 {
 	rc_bytes	name = column->name.qualifier;
 
-	return name.len > 0 && strspn(pnstrdup((const char *) name.data, name.len), "_") == name.len &&
-		htable_evidence_has_marker_values(&column->evidence);
+	return name.len > 0 && strspn(pnstrdup((const char *) name.data, name.len), "_") == name.len;
+}
+
+static bool
+is_packed_cell(const HtableSampledColumn *column)
+{
+	return has_name_of_own_marker(column) && column->evidence.values > 0 &&
+		rc_phoenix_row_open(&(rc_phoenix_row) {0}, column->evidence.seen[0]);
 }
 
 static bool
@@ -49,8 +55,13 @@ htable_sample_allow_for_postgres(HtableSample *sample)
 	bool		has_marker = false;
 
 	for (int i = 0; i < sample->ncolumns; i++)
-		has_marker |= is_own_row_marker(sample->columns[i]);
-	sample->may_be_postgres = sample->is_moved || (has_marker && may_be_in_encoding_postgres(&sample->key));
+	{
+		has_marker |= has_name_of_own_marker(sample->columns[i]) &&
+			htable_evidence_has_marker_values(&sample->columns[i]->evidence);
+		sample->is_packed |= is_packed_cell(sample->columns[i]);
+	}
+	sample->may_be_postgres = sample->is_moved || sample->is_packed ||
+		(has_marker && may_be_in_encoding_postgres(&sample->key));
 	htable_evidence_allow_for_postgres(sample, &sample->key);
 	for (int i = 0; i < sample->ncolumns; i++)
 	{
@@ -69,7 +80,12 @@ htable_report_encoding_postgres(const HtableSample *sample, const char *what, co
 {
 	const char *example = sample->key.class.type == RC_VALUE_UUID ? "column_name" : "id";
 
-	if (sample->may_be_postgres)
+	if (sample->is_packed)
+		ereport(NOTICE,
+				(errmsg("%s has packed rows, whose columns are all in one bytea", what),
+				 errdetail("The cell does not store the names and types of its columns."),
+				 errhint("Copy the original foreign table with pg_dump --schema-only.")));
+	else if (sample->may_be_postgres)
 		ereport(NOTICE,
 				(sample->is_moved ? errmsg("%s was made by htable_move(), in encoding postgres", what) :
 				 errmsg("%s may be in encoding postgres", what),

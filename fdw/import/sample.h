@@ -53,6 +53,7 @@ typedef struct HtableSample
 	/* The table descriptor was unreadable, so the sample may have missed column families. */
 	bool		may_lack_families;
 	bool		is_moved;		/* A column family has the attribute of htable_move. */
+	bool		is_packed;		/* The row marker is a packed cell. */
 	bool		may_be_postgres;	/* The table is, or may be, in encoding "postgres". */
 	List	   *families;		/* HtableSampledFamily, sorted by name; includes families without rows */
 	HtableEvidence key;

@@ -141,7 +141,10 @@ htable_indexed_cells(const HtableIndexSet *set, const rc_row *row)
 			const HtableColumn *column = lfirst(lc);
 
 			if (rc_bytes_equal(cell->qualifier, column->qualifier) && rc_bytes_equal(cell->family, column->family))
+			{
 				cells[indexed.ncells++] = *cell;
+				break;
+			}
 		}
 	}
 	if (copy != NULL)
@@ -181,18 +184,40 @@ htable_read_indexed_cells(const HtableIndexSet *set, const rc_bytes *keys, int n
 
 /* ---- entries ---- */
 
-static HtableIndexEntry
-entry_of_cells(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key, const rc_bytes *cells,
-			   bool must_exist)
+static void
+raise_bad_entry(const HtableIndexSet *set, rc_bytes key, const HtableBadValue *bad)
 {
-	HtableIndexEntry entry;
+	ereport(ERROR,
+			(errcode(bad->sqlerrcode), errmsg_internal("%s", bad->message),
+			 !htable_may_read_key(set->table) ? 0 :
+			 errdetail("The row has the key \"%s\".", htable_show_bytes((const char *) key.data, key.len))));
+}
+
+/* Replaces each packed cell in `cells` by the indexed element. */
+static bool
+take_indexed_elements(const HtableIndex *index, rc_bytes *cells, HtableBadValue *bad)
+{
+	for (int i = 0; i < list_length(index->columns); i++)
+	{
+		const HtableColumn *column = list_nth(index->columns, i);
+
+		if (!htable_take_value_of_column(column, &cells[i]))
+			return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
+									"the cell of column \"%s\" does not decode for index \"%s\"",
+									column->name, index->name);
+	}
+	return true;
+}
+
+static HtableIndexEntry
+entry_of_cells(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key, rc_bytes *cells, bool must_exist)
+{
+	HtableIndexEntry entry = {0};
 	HtableBadValue bad;
 
-	if (!htable_own_entry_make(index, set->table, key, cells, &entry, &bad) && must_exist)
-		ereport(ERROR,
-				(errcode(bad.sqlerrcode), errmsg_internal("%s", bad.message),
-				 !htable_may_read_key(set->table) ? 0 :
-				 errdetail("The row has the key \"%s\".", htable_show_bytes((const char *) key.data, key.len))));
+	if (!(take_indexed_elements(index, cells, &bad) &&
+		  htable_own_entry_make(index, set->table, key, cells, &entry, &bad)) && must_exist)
+		raise_bad_entry(set, key, &bad);
 	return entry;
 }
 
@@ -222,6 +247,14 @@ htable_entry_of_row(const HtableIndexSet *set, const HtableIndex *index, rc_byte
 	return entry_of_cells(set, index, key, cells, must_exist);
 }
 
+const rc_net_compared *
+htable_find_compared_cell(const rc_netrow *net, const HtableColumn *column)
+{
+	return net->ncompared == 0 ? NULL :
+		bsearch(&((rc_net_compared) {column->family, column->qualifier}), net->compared, net->ncompared,
+				sizeof(rc_net_compared), htable_column_order);
+}
+
 /* Collects the indexed cells that a change writes or compares.  Returns false if another one may exist. */
 static bool
 find_known_cells(const HtableIndex *index, const rc_netrow *net, rc_bytes *cells)
@@ -230,9 +263,7 @@ find_known_cells(const HtableIndex *index, const rc_netrow *net, rc_bytes *cells
 	{
 		const HtableColumn *column = list_nth(index->columns, i);
 		const rc_net_cell *written = rc_net_find_cell(net, column->family, column->qualifier);
-		const rc_net_compared *read = written != NULL || net->ncompared == 0 ? NULL :
-			bsearch(&((rc_net_compared) {column->family, column->qualifier}), net->compared, net->ncompared,
-					sizeof(rc_net_compared), htable_column_order);
+		const rc_net_compared *read = written == NULL ? htable_find_compared_cell(net, column) : NULL;
 
 		if (written == NULL && read == NULL && column->kind != HTABLE_COLUMN_KEY)
 			return false;
@@ -270,6 +301,9 @@ HtableIndexEntry
 htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot)
 {
 	rc_bytes	cells[INDEX_MAX_KEYS] = {0};
+	HtableIndexEntry entry;
+	HtableBadValue bad;
+	rc_bytes	key;
 
 	slot_getallattrs(slot);
 	for (int i = 0; i < list_length(index->columns); i++)
@@ -283,7 +317,10 @@ htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleT
 		column->codec->encode(column->codec, slot->tts_values[column->attnum - 1], &cell);
 		cells[i] = htable_bytes_view(cell.data, cell.len);
 	}
-	return entry_of_cells(set, index, htable_key_of_slot(set->table, slot, NULL), cells, true);
+	key = htable_key_of_slot(set->table, slot, NULL);
+	if (!htable_own_entry_make(index, set->table, key, cells, &entry, &bad))
+		raise_bad_entry(set, key, &bad);
+	return entry;
 }
 
 /* ---- queues ---- */

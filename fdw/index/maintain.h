@@ -80,6 +80,9 @@ extern HtableIndexEntry htable_entry_of_row(const HtableIndexSet *set, const Hta
 											const rc_row *stored, const rc_netrow *net, bool must_exist);
 extern HtableIndexEntry htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot);
 
+/* Returns a change's condition on the column's cell, or NULL. */
+extern const rc_net_compared *htable_find_compared_cell(const rc_netrow *net, const HtableColumn *column);
+
 /* Derive a row's entry from a change and its conditions alone.  If these do not suffice, return false or no entry. */
 extern bool htable_entry_after_change(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key,
 									  const rc_netrow *net, HtableIndexEntry *entry);

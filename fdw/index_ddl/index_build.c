@@ -203,6 +203,7 @@ create_hbase_table(const IndexBuild *build)
 		.name = htable_text_bytes(HTABLE_INDEX_FAMILY),.attributes = attributes,.nattributes = lengthof(attributes)
 	};
 
+	htable_family_use_server_compression(&family, set->connection);
 	htable_drop_index_table_if_unused(set->table->relid, build->userid, index->definition)->is_new = true;
 	htable_ddl_create_table(set->connection, index->entries->table_name, &family, 1, split_keys);
 	if (htable_session_options(set->connection)->auth == HTABLE_AUTH_KERBEROS)

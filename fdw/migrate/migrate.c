@@ -400,6 +400,7 @@ migrate_altered_table(Oid relid, const AlterTableSummary *summary)
 		lock_new_column_types(migration);
 	find_columns_with_new_options(migration, summary);
 	htable_migrate_record_dropped_columns(migration);
+	htable_migrate_unpack_resized_columns(migration);
 	htable_drop_indexes_of_dropped_columns(migration);
 
 	/* A new column must not invalidate a valid declaration; htable_mapping_make raises the error if it does. */

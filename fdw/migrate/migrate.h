@@ -199,6 +199,9 @@ extern bool htable_migrate_set_missing_option(Oid relid, const HtableColumn *col
  */
 extern void htable_migrate_verify_types(HtableMigration *migration, List *attnos);
 
+/* Takes their positions from the columns whose new types have another width.  Call it before the mapping is made. */
+extern void htable_migrate_unpack_resized_columns(HtableMigration *migration);
+
 /* ---- migrate_using.c ---- */
 
 /*

@@ -63,9 +63,13 @@ find_what_needs_verification(const HtableMigration *migration, const HtableMappi
 		key |= bms_is_member(mapping->keys[i].column->attnum, migration->redeclared);
 	for (int i = 0; i < mapping->natts; i++)
 	{
-		/* Added columns are skipped: rows get their cells only later, and migrate_values.c warns of that. */
+		/*
+		 * Added columns are skipped: rows get their cells only later, and migrate_values.c warns of that.  But every
+		 * row must have room for a column with a position.
+		 */
 		bool		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->redeclared)) &&
-			OidIsValid(migration->before[i].typid);
+			(OidIsValid(migration->before[i].typid) ||
+			 (mapping->columns[i] != NULL && mapping->columns[i]->position > 0));
 
 		if (mapping->columns[i] != NULL &&
 			(all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))

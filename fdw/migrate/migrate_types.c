@@ -290,6 +290,39 @@ verify_rows_read_same_as_cast(OldAndNewTypeScan *comparison)
 		refuse_type_change(comparison, comparison->first_differing);
 }
 
+/*
+ * A column whose width changes cannot stay in its packed cell, since later columns would leave their positions.  If it
+ * is NULL in all rows, it gets a cell of its own.  Otherwise htable_migrate_verify_types refuses the change.
+ */
+void
+htable_migrate_unpack_resized_columns(HtableMigration *migration)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+	List	   *resized = NIL;
+	ListCell   *lc;
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel) && !migration->redeclares; i++)
+	{
+		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
+		const HtableColumnType *before = &migration->before[i];
+
+		if (att->attisdropped || !OidIsValid(before->typid) || before->typid == att->atttypid ||
+			htable_migrate_get_option(relid, i + 1, "position") == NULL ||
+			htable_width_at_position(before->typid) == htable_width_at_position(att->atttypid))
+			continue;
+		htable_migrate_set_option(relid, i + 1, "position", NULL);
+		resized = lappend_int(resized, i + 1);
+	}
+	foreach(lc, resized)
+	{
+		if (htable_migration_any_row_has_cell(migration, lfirst_int(lc)))
+			continue;
+		htable_migrate_set_option(relid, lfirst_int(lc), "element", NULL);
+		htable_migrate_set_option(relid, lfirst_int(lc), "column", NULL);
+		htable_migrate_assign_cell(migration, lfirst_int(lc));
+	}
+}
+
 /* Returns the current mapping with the old types of the columns `attnos`, or NULL if that is invalid. */
 static HtableMapping *
 mapping_with_old_column_types(const HtableMigration *migration, const HtableMapping *after, List *attnos)

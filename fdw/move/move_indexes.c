@@ -107,9 +107,10 @@ htable_move_build_indexes(const HtableTableMove *move)
 
 	if (move->indexes == NIL)
 		return;
-	ereport(NOTICE,
-			(errmsg("table \"%s\" keeps its indexes, and so gets the option \"exclusive\"", move->relname),
-			 errdetail("Only this foreign table may write its HBase table.")));
+	if (!move->packs)
+		ereport(NOTICE,
+				(errmsg("table \"%s\" keeps its indexes, and so gets the option \"exclusive\"", move->relname),
+				 errdetail("Only this foreign table may write its HBase table.")));
 	htable_migrate_set_option(move->relid, 0, "exclusive", "true");
 	/* New names are chosen last, so that they differ from those that the other indexes keep. */
 	foreach(lc, move->indexes)

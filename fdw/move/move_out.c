@@ -18,7 +18,6 @@
 #include "catalog/index.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
-#include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -133,12 +132,6 @@ check_key_unique_and_not_null(const HtableTableMove *move)
 
 /* ---- the declaration ---- */
 
-static List *
-append_string_option(List *options, char *name, const char *value)
-{
-	return lappend(options, makeDefElem(name, (Node *) makeString(pstrdup(value)), -1));
-}
-
 /*
  * Returns the options that store a column losslessly.  Records a reason to refuse the move if no encoding can store its
  * type.
@@ -216,13 +209,16 @@ set_foreign_table_options(const HtableTableMove *move, HtableMoveDeclaration *de
 
 	while (get_attnum(move->relid, marker) != InvalidAttrNumber)
 		marker = psprintf("%s_", marker);
-	options = append_string_option(options, "table_name", table_name);
-	options = append_string_option(options, "family", HTABLE_MOVE_FAMILY);
-	options = append_string_option(options, "encoding", htable_encoding_name(HTABLE_ENCODING_POSTGRES));
-	options = append_string_option(options, "key", htable_move_column_names(move->relid, move->key));
-	options = append_string_option(options, "row_marker", psprintf("%s:%s", HTABLE_MOVE_FAMILY, marker));
-	options = append_string_option(options, "write_mode", "transaction");
-	declaration->options = append_string_option(options, "local_definition", definition);
+	marker = psprintf("%s:%s", HTABLE_MOVE_FAMILY, marker);
+	if (move->packs)
+		htable_move_pack_columns(move, declaration, marker);
+	options = htable_move_append_option(options, "table_name", table_name);
+	options = htable_move_append_option(options, "family", HTABLE_MOVE_FAMILY);
+	options = htable_move_append_option(options, "encoding", htable_encoding_name(HTABLE_ENCODING_POSTGRES));
+	options = htable_move_append_option(options, "key", htable_move_column_names(move->relid, move->key));
+	options = htable_move_append_option(options, "row_marker", marker);
+	options = htable_move_append_option(options, "write_mode", "transaction");
+	declaration->options = htable_move_append_option(options, "local_definition", definition);
 }
 
 /* ---- the rows ---- */
@@ -337,6 +333,8 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	const char *table_name = htable_mapping_table_name(hbase_table_name);
 	ObjectAddress load_table = {RelationRelationId};
 	const char *definition = htable_move_table_settings_as_json(move);
+	int64		local_bytes = strtoi64(linitial(htable_move_run_sql(move, "SELECT pg_total_relation_size($1)")),
+									   NULL, 10);
 	const char *expected;
 	bool		replaces;
 
@@ -350,6 +348,7 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 		add_generated_key_column(move);
 	else
 		check_key_unique_and_not_null(move);
+	move->packs = htable_session_options(connection)->move_layout == HTABLE_LAYOUT_PACKED;
 	set_foreign_column_options(move, &declaration);
 	set_foreign_table_options(move, &declaration, hbase_table_name, definition);
 
@@ -365,6 +364,8 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	drop_local_indexes(move);
 	htable_move_make_foreign(move->relid, &declaration);
 	verify_moved_rows(move, expected);
+	if (move->packs)
+		htable_migrate_set_option(move->relid, 0, "exclusive", "true");
 	htable_progress_begin("building indexes and statistics");
 	htable_move_build_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
@@ -372,6 +373,7 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0 "
 							"AND pg_get_expr(relpartbound, oid) ~ '^FOR VALUES FROM (?!.*MAXVALUE)'") != NIL)
 		htable_migrate_set_option(move->relid, 0, "use_remote_estimate", "false");
+	htable_move_report_size(move, connection, local_bytes);
 }
 
 static void

@@ -1,6 +1,6 @@
 /*
  * move_report.c
- *		Notices and warnings after a successful move, about behavior that differs from the local table's.
+ *		Notices and warnings after a successful move, about the table's size and behavior that differs from before.
  */
 #include "table_move.h"
 #include "fdw/plan/plan.h"
@@ -8,6 +8,11 @@
 #include "catalog/partition.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+
+#define BYTES_PER_MB		(1024 * 1024)
+
+/* Local size from which a table is flushed to measure its files, and from which its growth is worth a hint. */
+#define LARGE_TABLE_BYTES	(8 * BYTES_PER_MB)
 
 /*
  * Warns of roles that have privileges on the table but no user mapping.  Privileges on a parent also reach the table,
@@ -99,4 +104,40 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 	report_upserts_through_parent(move);
 	htable_move_report_foreign_keys(move, mapping);
 	warn_of_missing_user_mappings(move, GetForeignServer(mapping->serverid));
+}
+
+static char *
+pretty_size(int64 bytes)
+{
+	return TextDatumGetCString(DirectFunctionCall1(pg_size_pretty, Int64GetDatum(bytes)));
+}
+
+void
+htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes)
+{
+	const HtableMapping *mapping = htable_mapping_make(move->relid);
+	bool		is_large = local_bytes >= LARGE_TABLE_BYTES;
+	int64		megabytes = 0;
+
+	if (!htable_migrate_notices_enabled())
+		return;
+	for (int i = -1; i < list_length(mapping->own_indexes); i++)
+	{
+		int64		size = htable_table_megabytes(connection, i < 0 ? mapping->table_name :
+												  htable_index_table_name(mapping->table_name,
+																		  list_nth(mapping->own_indexes, i)), is_large);
+
+		if (size < 0)
+			return;
+		megabytes += size;
+	}
+	ereport(NOTICE,
+			(errmsg("table \"%s\" took %s in PostgreSQL, and takes %s %s in HBase", move->relname,
+					pretty_size(local_bytes), is_large ? "about" : "up to about",
+					pretty_size(Max(megabytes, 1) * BYTES_PER_MB)),
+			 errdetail("Both sizes include indexes, but no replicas."),
+			 is_large && megabytes * BYTES_PER_MB > local_bytes &&
+			 (!move->packs || htable_session_options(connection)->compression == NULL) ?
+			 errhint("With the server options move_layout 'packed' and compression 'GZ', a move gives a far smaller "
+					 "table.") : 0));
 }

@@ -130,6 +130,7 @@ htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMo
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	MoveAttempt *attempt = palloc0(sizeof(MoveAttempt));
+	rc_family_spec *family;
 	uint64		number;
 
 	if (!pg_strong_random(&number, sizeof(number)))
@@ -145,8 +146,9 @@ htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMo
 
 	if (replaces)
 		htable_ddl_drop_table(connection, hbase_name, true);
-	htable_ddl_create_table(connection, hbase_name, family_spec_with_move_state(MOVE_STATE_LOADING, attempt->identity),
-							1, split_keys);
+	family = family_spec_with_move_state(MOVE_STATE_LOADING, attempt->identity);
+	htable_family_use_server_compression(family, connection);
+	htable_ddl_create_table(connection, hbase_name, family, 1, split_keys);
 }
 
 bool

@@ -41,6 +41,7 @@ typedef struct HtableTableMove
 	List	   *key;			/* Numbers of the row key's columns; NIL while a key column has yet to be generated. */
 	Oid			key_index;		/* The unique index that the row key replaces, with its constraint; or InvalidOid. */
 	bool		drops_indexes;
+	bool		packs;			/* The server has move_layout "packed". */
 } HtableTableMove;
 
 /* SQL condition on a row of pg_index: a row key with the same columns can replace this index. */
@@ -127,6 +128,9 @@ extern void htable_move_restore_indexes(const HtableTableMove *move);
 
 /* ---- move_report.c ---- */
 
+/* Gives a notice with the size of the table and its indexes before and after the move, if HBase tells it. */
+extern void htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes);
+
 /* Gives notices and warnings about how the moved table behaves differently from the local one. */
 extern void htable_move_report_behavior_changes(const HtableTableMove *move);
 
@@ -182,6 +186,14 @@ extern void htable_move_make_local(Oid relid);
 extern void htable_move_forbid_stale_plans(Oid relid);
 extern void htable_move_reject_stale_plan(const PlannedStmt *plan);
 extern void htable_move_forget_moved_tables(void);
+
+/* ---- move_layout.c ---- */
+
+extern List *htable_move_append_option(List *options, char *name, const char *value);
+
+/* Replaces the options of the columns that go into the packed cell `marker`, which is given as "family:qualifier". */
+extern void htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *declaration,
+									 const char *marker);
 
 /* ---- move_target.c: the HBase table ---- */
 

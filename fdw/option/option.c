@@ -152,6 +152,10 @@ static const struct config_enum_entry past_reads_choices[] = {
 	{NULL}
 };
 
+static const struct config_enum_entry layout_choices[] = {
+	{"cells", HTABLE_LAYOUT_CELLS}, {"packed", HTABLE_LAYOUT_PACKED}, {NULL}
+};
+
 static const struct config_enum_entry trust_choices[] = {
 	{"auto", HTABLE_TRUST_AUTO}, {"on", HTABLE_TRUST_ON}, {"off", HTABLE_TRUST_OFF}, {NULL}
 };
@@ -383,6 +387,13 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "bulk_url", HTABLE_OPTION_STRING, NULL, IN_SERVER(bulk_url),
 		"The URL by which region servers read that storage, if it does not contain HBase's root directory.",
 	.check = htable_check_bulk_url, .writes_files = true},
+	{ForeignServerRelationId, "move_layout", HTABLE_OPTION_CHOICE, "cells", IN_SERVER(move_layout),
+		"How htable_move stores a row. With cells, each column has its own cell. With packed, the columns share one "
+		"cell, which is smaller and faster, and the table is exclusive.",
+	.choices = layout_choices},
+	{ForeignServerRelationId, "compression", HTABLE_OPTION_STRING, NULL, IN_SERVER(compression),
+		"The codec, such as GZ, LZ4, SNAPPY or ZSTD, of the HBase tables that moves and index builds create.",
+	.check = htable_check_codec},
 	{ForeignServerRelationId, "bulk_skips_peers", HTABLE_OPTION_BOOLEAN, "off", INHERITED(bulk_skips_peers),
 	"Allows write_mode bulk for a replicated column family, although replication peers may not get the rows."},
 	{ForeignServerRelationId, "weak_write_check", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(weak_write_check),
@@ -536,7 +547,11 @@ static const HtableOption rows[] = {
 		"How the length in front of this row key part is written: in 1, 2 or 4 big-endian bytes, as a varint of Protocol Buffers without or with zigzag, or as Hadoop's VInt.",
 	.choices = length_prefix_choices},
 	{AttributeRelationId, "element", HTABLE_OPTION_INTEGER, NULL, IN_COLUMN(element),
-		"With encoding phoenix, the column's position in a cell that holds all columns of a family.",
+		"The column's number within a cell that holds several columns, as in packed tables and Phoenix's immutable ones.",
+	.min = 1, .max = PG_INT16_MAX},
+	{AttributeRelationId, "position", HTABLE_OPTION_INTEGER, NULL, IN_COLUMN(position),
+		"The byte offset at which an element of fixed width begins in every row's cell, so that region servers can "
+		"filter by it.",
 	.min = 1, .max = PG_INT16_MAX},
 	{AttributeRelationId, "terminator", HTABLE_OPTION_STRING, NULL, IN_COLUMN(terminator),
 		"The bytes that end this row key part. \\xNN is a byte.",

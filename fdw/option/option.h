@@ -177,6 +177,16 @@ typedef enum HtableDeleteTimestamp
 	HTABLE_DELETE_TIMESTAMP_CELL
 } HtableDeleteTimestamp;
 
+/* How htable_move stores the columns outside the row key. */
+typedef enum HtableLayout
+{
+	HTABLE_LAYOUT_CELLS,
+	HTABLE_LAYOUT_PACKED
+} HtableLayout;
+
+/* HBase's names of compression codecs, each between spaces. */
+#define HTABLE_HBASE_CODECS	" NONE GZ SNAPPY LZ4 LZO ZSTD BZIP2 BROTLI LZMA "
+
 /* Whether queries rely on each row having the row marker (statistics/audit.c). */
 typedef enum HtableMarkerTrust
 {
@@ -330,6 +340,8 @@ typedef struct HtableServerOptions
 	bool		weak_write_check;
 	char	   *bulk_storage;	/* Name of the foreign server whose storage stages bulk loads. */
 	char	   *bulk_url;
+	HtableLayout move_layout;
+	char	   *compression;	/* One of HTABLE_HBASE_CODECS in any case, or NULL. */
 	HtableTableOptions tables;	/* Only the options that tables inherit are set. */
 } HtableServerOptions;
 
@@ -367,6 +379,7 @@ typedef struct HtableColumnOptions
 	bool		is_unsigned;
 	HtableLengthPrefix length_prefix;
 	int			element;
+	int			position;
 	char	   *terminator;		/* `terminator` and `missing` still have their escapes. */
 	HtableOnBad on_bad_value;
 	char	   *missing;

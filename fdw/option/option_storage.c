@@ -6,6 +6,8 @@
  */
 #include "option_table.h"
 
+#include "utils/formatting.h"
+
 /* Maximum length of an S3 region's name.  Amazon's longest has 14 characters. */
 #define MAX_S3_REGION_LENGTH	40
 
@@ -102,6 +104,15 @@ htable_check_bulk_url(const char *value, const char **must)
 	if (strstr(psprintf("%s/", value), "/../") != NULL)
 		return "The path has \"..\".";
 	return strlen(value) >= MAXPGPATH ? "The path is too long." : NULL;
+}
+
+const char *
+htable_check_codec(const char *value, const char **must)
+{
+	*must = "the name of one of HBase's compression codecs";
+	return strchr(value, ' ') == NULL &&
+		strstr(HTABLE_HBASE_CODECS, psprintf(" %s ", asc_toupper(value, strlen(value)))) != NULL ? NULL :
+		psprintf("They are%s.", pnstrdup(HTABLE_HBASE_CODECS, strlen(HTABLE_HBASE_CODECS) - 1));
 }
 
 /* ---- conflicts between options ---- */

@@ -101,6 +101,7 @@ extern const char *htable_check_region(const char *value, const char **must);
 extern const char *htable_check_profile(const char *value, const char **must);
 extern const char *htable_check_bulk_storage(const char *value, const char **must);
 extern const char *htable_check_bulk_url(const char *value, const char **must);
+extern const char *htable_check_codec(const char *value, const char **must);
 extern bool htable_storage_uses_tls(const HtableServerOptions *server);
 
 /* Returns the first of `names` that is among the given options, or NULL.  `names` ends with NULL. */

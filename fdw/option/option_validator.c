@@ -251,6 +251,8 @@ htable_option_check_together(Oid context, List *given)
 		reason = psprintf("\"force_null\" and \"force_not_null\" have no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "prefer") && (word[0] == ':' || pg_str_endswith(word, "=")))
 		reason = psprintf("\"prefer\" has no meaning for \"%s\"", word);
+	else if (htable_option_given(given, "position") && !htable_option_given(given, "element"))
+		reason = "\"position\" needs \"element\"";
 	else if (htable_option_given(given, "missing") && htable_option_given(given, "element"))
 		reason = "\"missing\" and \"element\" exclude each other";
 	else if (htable_option_given(given, "length") && strcmp(word, ":key") != 0 &&

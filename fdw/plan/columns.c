@@ -153,7 +153,7 @@ htable_columns_shown(const Path *path, List *tlist)
  * narrowest.  Returns 0 if there is none.
  */
 static AttrNumber
-cheapest_not_null_column(const HtableMapping *mapping, Bitmapset *wanted)
+cheapest_not_null_column(const HtableMapping *mapping, const Bitmapset *wanted)
 {
 	AttrNumber	best = 0;
 	int			best_bytes = 0;
@@ -307,7 +307,8 @@ htable_columns_family_bytes(const HtableRelInfo *info, rc_net_families families)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
-		if (column != NULL && (column->kind == HTABLE_COLUMN_VALUE || rc_netrow_has_family(&families, column->family)))
+		if (column != NULL && !htable_column_repeats_cell(column) &&
+			(column->kind == HTABLE_COLUMN_VALUE || rc_netrow_has_family(&families, column->family)))
 			analyzed += htable_cost_cell_bytes(mapping, column);
 	}
 	return Max(analyzed, families.all && info->size != NULL ? info->size->bytes : sampled);
@@ -334,6 +335,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	const HtableMapping *mapping = info->mapping;
+	const Bitmapset *sent = htable_with_columns_of_same_cells(mapping, wanted);
 	int			nwanted = 0;
 	int			nunwanted = 0;
 	int			unwanted_bytes = 0;
@@ -361,9 +363,9 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 				nwanted += column->nkeys;
 			unwanted_bytes += MAX_WASTED_BYTES_FOR_FAMILY_READ + 1;
 		}
-		if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
+		if (column == NULL || column->kind != HTABLE_COLUMN_CELL || htable_column_repeats_cell(column))
 			continue;
-		if (bms_is_member(column->attnum, wanted))
+		if (bms_is_member(column->attnum, sent))
 			nwanted++;
 		else
 		{
@@ -373,11 +375,14 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	}
 	if (!mapping->options->can->filters)
 		return marker_rule_without_filters(root, rel, clauses, wanted, marker_attno);
+	/* A packed row has no small cell to stand for it. */
+	if (mapping->is_packed && mapping->nfamilies <= 1 && (nwanted == 0 || unwanted_bytes == 0))
+		return nwanted == 0 ? HTABLE_MARKER_FIRST_KEY : HTABLE_MARKER_FAMILIES;
 	if (nwanted == 0 && mapping->nfamilies <= 1 && !htable_most_rows_have_marker(mapping))
 		return choose_first_cell_marker_rule(info);
 
-	*marker_attno = cheapest_not_null_column(mapping, wanted);
-	if (*marker_attno != 0 && !bms_is_member(*marker_attno, wanted) && htable_every_row_has_marker(mapping) &&
+	*marker_attno = cheapest_not_null_column(mapping, sent);
+	if (*marker_attno != 0 && !bms_is_member(*marker_attno, sent) && htable_every_row_has_marker(mapping) &&
 		!rc_bytes_equal(htable_mapping_column(mapping, *marker_attno)->family, mapping->marker_family))
 		*marker_attno = 0;
 	has_marker = htable_most_rows_have_marker(mapping) || *marker_attno != 0;
@@ -394,7 +399,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 		if (nwanted > 0 && query_ignores_rows_without_cells(root, rel, mapping))
 			return HTABLE_MARKER_AGGREGATE;
 		if (has_marker && (nwanted == 0 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
-						   bms_is_member(*marker_attno, wanted) ||
+						   bms_is_member(*marker_attno, sent) ||
 						   rc_netrow_has_family(&used, *marker_attno == 0 ? mapping->marker_family :
 												htable_mapping_column(mapping, *marker_attno)->family)))
 			return *marker_attno != 0 ? HTABLE_MARKER_COLUMN : htable_columns_row_marker_rule(mapping);

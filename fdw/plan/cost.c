@@ -546,14 +546,27 @@ htable_cost_compute(PlannerInfo *root, RelOptInfo *rel, int passes, Cost *startu
 	*total = *startup + cpu_tuple_cost;
 }
 
-int
-htable_cost_cell_bytes(const HtableMapping *mapping, const HtableColumn *column)
+static int
+average_width(const HtableMapping *mapping, const HtableColumn *column)
 {
 	int			width = get_attavgwidth(mapping->relid, column->attnum);
 
-	if (width <= 0)
-		width = get_typavgwidth(column->typid, column->typmod);
-	return width + HTABLE_CELL_OVERHEAD_BYTES;
+	return width > 0 ? width : get_typavgwidth(column->typid, column->typmod);
+}
+
+int
+htable_cost_cell_bytes(const HtableMapping *mapping, const HtableColumn *column)
+{
+	int			bytes = HTABLE_CELL_OVERHEAD_BYTES;
+
+	if (column->element == 0)
+		return bytes + average_width(mapping, column);
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && mapping->columns[i]->packed_with == column->packed_with)
+			bytes += average_width(mapping, mapping->columns[i]);
+	}
+	return bytes;
 }
 
 /* Is `a` before `b` in the order of a row's cells? */

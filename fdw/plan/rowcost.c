@@ -62,11 +62,12 @@ estimate_cells_per_row(const HtableMapping *mapping, const Bitmapset *columns, b
 	double		n = 0;
 
 	*bytes = 0;
+	columns = htable_with_columns_of_same_cells(mapping, columns);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
-		if (column == NULL || !(all || bms_is_member(i + 1, columns)) ||
+		if (column == NULL || !(all || bms_is_member(i + 1, columns)) || htable_column_repeats_cell(column) ||
 			(column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP &&
 			 column->kind != HTABLE_COLUMN_VALUE))
 			continue;

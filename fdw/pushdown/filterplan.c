@@ -18,6 +18,10 @@
  * is checked again.  What does not pass is not looked at.  Decoding is also what
  * makes comparisons of numbers exact.
  *
+ * A column of a packed cell is compared at its position.  The padding of a NULL
+ * may pass there, and a value may pass for padding, but the same test is exact on
+ * the rows that come.
+ *
  * In shape cells tests are on the family and the qualifier of each cell, which is
  * sent or not by itself: so they are exact in every AND and OR.
  *
@@ -35,9 +39,13 @@
 
 #include "catalog/pg_type.h"
 #include "utils/lsyscache.h"
+#include "utils/uuid.h"
 
 /* Bytes of a value that goes into a pattern. */
 #define MOST_IN_PATTERN	256
+
+/* The least length of a stand-in. */
+#define STAND_IN_BYTES	76
 
 /* ---- what may be tested, for clause.c ---- */
 
@@ -74,8 +82,9 @@ htable_filterplan_refusal(const HtableColumn *column)
 		return "the cell's encoding has no usable order for this type";
 	if (column->codec->encoding == HTABLE_ENCODING_ORDERED)
 		return "filters cannot compare cells of encoding \"ordered\"";
-	if (column->element > 0)
-		return "its cell holds all columns of the family";
+	if (column->element > 0 && column->position == 0)
+		return htable_column_is_packed(column) ? "the column has no fixed position in its packed cell" :
+			"its cell holds all columns of the family";
 	if (column->codec->descending)
 		return "filters cannot compare cells in descending order";
 	return NULL;
@@ -98,7 +107,8 @@ htable_filterplan_compare_state(const HtableColumn *column, bool equality)
 HtableClauseState
 htable_filterplan_null_state(const HtableColumn *column, bool is_null)
 {
-	bool		may_be_null = (column->codec->null_form.len > 0 && !column->codec->declares_null) || column->element > 0 ||
+	bool		may_be_null = (column->codec->null_form.len > 0 && !column->codec->declares_null) ||
+		(column->element > 0 && column->position == 0) ||
 		(column->on_bad != HTABLE_ON_BAD_ERROR && !decodes_always(column)) || column->may_be_dead;
 
 	/* a MOB family may show the filter a stand-in for the bytes of NULL */
@@ -300,7 +310,7 @@ test_is_null(const HtableColumn *column)
 static void
 stand_in_bounds(const HtableColumn *column, uint8_t bounds[2][4], rc_bytes *lower, rc_bytes *upper)
 {
-	int			width = column->codec->width;
+	int			width = column->element > 0 ? 0 : column->codec->width;
 
 	for (int i = 0; i < 4; i++)
 	{
@@ -353,7 +363,7 @@ test_or_stand_in(const HtableColumn *column, HtableTest *test)
 	if (column->kind != HTABLE_COLUMN_CELL || column->never_mob)
 		return test;
 	stand_in_bounds(column, bounds, &lower, &upper);
-	if (test->kind == TEST_NOTHING || lets_stand_ins_pass(test, lower, upper))
+	if (test->kind == TEST_NOTHING || (column->position == 0 && lets_stand_ins_pass(test, lower, upper)))
 		return test;
 	if (test->kind != TEST_ONE)
 		return test_join(TEST_ONE, lcons(test, tests));
@@ -443,6 +453,8 @@ eval_cell(List *cond, const HtableColumn *column, const HtableValues *values)
 {
 	HtableCondTag tag = intVal(linitial(cond));
 
+	if (tag == HTABLE_COND_CELL_NULL && column->position > 0)
+		return test_or_stand_in(column, test_is_null(column));
 	if (tag == HTABLE_COND_CELL_NULL)
 		return column->codec->null_form.len > 0 ? test_or_stand_in(with_width_of_null(column), test_is_null(column)) : test_is_null(column);
 	if (tag == HTABLE_COND_CELL_NOT_NULL)
@@ -596,13 +608,43 @@ htable_filterplan_mob_columns(List *conds, const HtableMapping *mapping,
 		family = htable_families_find(families, column->family);
 		if (tag != HTABLE_COND_CELL_NULL && tag != HTABLE_COND_CELL_NOT_NULL &&
 			family != NULL && family->is_mob &&
-			(column->codec->width == 0 || column->codec->width > family->mob_threshold))
+			(column->codec->width == 0 || column->element > 0 || column->codec->width > family->mob_threshold))
 			found = list_append_unique_ptr(found, unconstify(HtableColumn *, column));
 	}
 	return found;
 }
 
 /* ---- filters of tests ---- */
+
+/* Passes at least the cells whose bytes at the column's position compare so. */
+static rc_filter *
+build_at_position(const HtableColumn *column, rc_compare op, rc_bytes value, const rc_host *host)
+{
+	static const uint8_t first_byte = RC_PHOENIX_ROW_FIRST_BYTE;
+	rc_filter  *both[2];
+
+	if (value.len != column->codec->width)
+		return rc_filter_column_exists(host, column->family, column->qualifier, true);
+	both[1] = rc_filter_column_component(host, column->family, column->qualifier, column->position, op, value);
+	if (column->never_mob || column->position + value.len <= STAND_IN_BYTES)
+		return both[1];
+	/* A server must not compare beyond the end of a stand-in. */
+	both[0] = rc_filter_column_prefix(host, column->family, column->qualifier, (rc_bytes) {&first_byte, 1});
+	return rc_filter_list(host, true, both, 2);
+}
+
+/* Passes the rows without the cell, and those with padding at the column's position. */
+static rc_filter *
+build_null_at_position(const HtableColumn *column, const rc_host *host)
+{
+	static const uint8_t padding[UUID_LEN];
+	rc_filter  *arms[2];
+
+	Assert(column->codec->width <= sizeof(padding));
+	arms[0] = build_at_position(column, RC_EQUAL, (rc_bytes) {padding, column->codec->width}, host);
+	arms[1] = rc_filter_column_exists(host, column->family, column->qualifier, false);
+	return rc_filter_list(host, false, arms, 2);
+}
 
 /* column op value: of a cell, or of where it is */
 static rc_filter *
@@ -615,6 +657,8 @@ build_compare(const HtableTest *test, const rc_host *host)
 		case HTABLE_COLUMN_QUALIFIER:
 			return rc_filter_qualifier(host, test->op, test->value);
 		default:
+			if (test->column->position > 0)
+				return build_at_position(test->column, test->op, test->value, host);
 			return rc_filter_column_value(host, test->column->family, test->column->qualifier,
 										  test->op, test->value, true);
 	}
@@ -642,7 +686,7 @@ build_stand_in(const HtableTest *test, const rc_host *host)
 
 	stand_in_bounds(column, bounds, &lower, &upper);
 	both[0] = rc_filter_column_prefix(host, column->family, column->qualifier, lower);
-	if (column->codec->width > 0 || holds_text(column))
+	if (column->codec->width > 0 || column->element > 0 || holds_text(column))
 		return both[0];
 	both[1] = rc_filter_column_stand_in(host, column->family, column->qualifier, true);
 	return rc_filter_list(host, true, both, 2);
@@ -663,7 +707,7 @@ build_equal_or_stand_in(const HtableTest *test, const rc_host *host)
 
 	if (test->kind != TEST_ONE || test->nmembers != 2 || test->members[1]->kind != TEST_STAND_IN ||
 		equal->kind != TEST_COMPARE || equal->op != RC_EQUAL || equal->value.len > MOST_IN_PATTERN ||
-		(column->codec->width == 0 && !holds_text(column)))
+		column->position > 0 || (column->codec->width == 0 && !holds_text(column)))
 		return NULL;
 	stand_in_bounds(column, bounds, &lower, &upper);
 	return rc_filter_column_either(host, column->family, column->qualifier, equal->value, lower);
@@ -682,6 +726,8 @@ htable_filterplan_build(const HtableTest *test, const rc_host *host)
 			return build_stand_in(test, host);
 		case TEST_EXISTS:
 		case TEST_MISSING:
+			if (test->kind == TEST_MISSING && test->column->position > 0)
+				return build_null_at_position(test->column, host);
 			return rc_filter_column_exists(host, test->column->family, test->column->qualifier,
 										   test->kind == TEST_EXISTS);
 		case TEST_ALL:

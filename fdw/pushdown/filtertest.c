@@ -40,19 +40,32 @@ bytes_pass_comparison(const HtableTest *test, rc_bytes bytes)
 	return cmp > 0;
 }
 
+/* A malformed packed cell passes, so that decoding it raises an error. */
+static bool
+cell_passes_test(const HtableTest *test, const rc_cell *cell)
+{
+	rc_bytes	value = cell != NULL ? cell->value : (rc_bytes) {0};
+	bool		exists = cell != NULL;
+
+	if (exists && test->column->position > 0)
+	{
+		if (!htable_take_value_of_column(test->column, &value))
+			return true;
+		exists = value.data != NULL;
+	}
+	return test->kind == TEST_COMPARE ? exists && bytes_pass_comparison(test, value) :
+		exists == (test->kind == TEST_EXISTS);
+}
+
 bool
 htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since)
 {
-	const rc_cell *cell;
-
 	switch (test->kind)
 	{
 		case TEST_COMPARE:
-			cell = find_newest_cell_of_column(test->column, row, since);
-			return cell != NULL && bytes_pass_comparison(test, cell->value);
 		case TEST_EXISTS:
 		case TEST_MISSING:
-			return (find_newest_cell_of_column(test->column, row, since) != NULL) == (test->kind == TEST_EXISTS);
+			return cell_passes_test(test, find_newest_cell_of_column(test->column, row, since));
 		case TEST_ALL:
 		case TEST_ONE:
 			for (int i = 0; i < test->nmembers; i++)
@@ -99,6 +112,17 @@ htable_filterplan_is_exact(const HtableTest *test)
 			return false;
 	}
 	return test->kind != TEST_STAND_IN;
+}
+
+bool
+htable_filterplan_uses_positions(const HtableTest *test)
+{
+	for (int i = 0; i < test->nmembers; i++)
+	{
+		if (htable_filterplan_uses_positions(test->members[i]))
+			return true;
+	}
+	return test->column != NULL && test->column->position > 0;
 }
 
 HtableTest *

@@ -340,6 +340,9 @@ extern bool htable_filterplan_keeps_cell(const HtableTest *test, const HtableMap
 /* Returns whether the test's filter is exact, that is, does not pass MOB references unchecked. */
 extern bool htable_filterplan_is_exact(const HtableTest *test);
 
+/* Does the test have a column of a packed cell?  Its filter needs HBase 2.3, and may pass more rows than the test. */
+extern bool htable_filterplan_uses_positions(const HtableTest *test);
+
 /* Returns a test of only equalities that implies `test`, and that the usual bytes of its values pass; or NULL. */
 extern HtableTest *htable_filterplan_narrow_to_equalities(const HtableTest *test);
 

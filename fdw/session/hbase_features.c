@@ -2,8 +2,8 @@
  * hbase_features.c
  *		Finds out how the servers of HBase releases differ, and tells the user what older ones lack.
  *
- * regionclient's connections cache the capabilities.  Only the answer on raw reads is also shared between sessions,
- * since these would otherwise connect to the master for it.
+ * regionclient's connections cache the capabilities.  The answers that ordinary queries need are also shared between
+ * sessions, each of which would otherwise ask for them.
  */
 #include "shared.h"
 
@@ -12,14 +12,17 @@
 /* How long raw reads are trusted to omit expired cells: less than the restarts of a master and a region server take. */
 #define OMITS_EXPIRED_CELLS_TTL_MS	10000
 
-/* How long the opposite answer, or the lack of one, is used.  It is never wrong, and only costs reads. */
-#define SHOWS_EXPIRED_CELLS_TTL_MS	60000
+/* How long servers are trusted to have the comparator for positions.  A server that lacks it raises an error. */
+#define COMPARES_POSITIONS_TTL_MS	600000
+
+/* How long a negative answer, or the lack of one, is used.  It is never wrong, and only costs reads. */
+#define NEGATIVE_ANSWER_TTL_MS		60000
 
 /* Time limit for the master to tell its release. */
 #define RELEASE_TIMEOUT_MS			1000
 
-/* Number of clusters whose answers are shared. */
-#define SHARED_CLUSTERS				16
+/* Number of answers that are shared. */
+#define SHARED_ANSWERS				32
 
 bool *
 htable_servers_can(HtableConnection *connection, const char *table_name, rc_capability capability, const rc_bytes *keys,
@@ -88,19 +91,45 @@ htable_releases_fit_read(HtableConnection *connection, const char *table_name, r
 	read->filter_ranges = false;
 }
 
-/* ---- expired cells in raw reads ---- */
+/* ---- answers for a whole cluster ---- */
 
-typedef struct RawReadAnswer
+typedef struct ClusterAnswer
 {
 	int64		until;			/* Expiry time, in ms of the connections' clock. */
-	bool		omits_expired_cells;
-} RawReadAnswer;
+	bool		is_yes;
+} ClusterAnswer;
 
-typedef struct RawReadEntry
+typedef struct ClusterAnswerEntry
 {
-	char	   *table_name;		/* Must be the first field, for htable_cache_enter. */
-	RawReadAnswer answer;
-} RawReadEntry;
+	char	   *question;		/* Must be the first field, for htable_cache_enter. */
+	ClusterAnswer answer;
+} ClusterAnswerEntry;
+
+/* Returns the session's answer to a question, or another session's, or else calls `ask`. */
+static bool
+answer_for_cluster(HtableConnection *connection, const char *question, int yes_ttl_ms,
+				   bool (*ask) (HtableConnection *connection, const void *arg), const void *arg)
+{
+	static HtableShared shared = {"htable_fdw_features", SHARED_ANSWERS, sizeof(ClusterAnswer)};
+	ClusterAnswer *answer = &((ClusterAnswerEntry *) htable_cache_enter(connection, HTABLE_CACHE_FEATURES, question,
+																		sizeof(ClusterAnswerEntry)))->answer;
+	uint64		cluster;
+	char	   *key;
+
+	if (htable_session_now(connection) < answer->until)
+		return answer->is_yes;
+	cluster = htable_host_cluster_number(htable_session_host(connection));
+	key = cluster != 0 && htable_shared_attach(&shared) ? psprintf(UINT64_FORMAT " %s", cluster, question) : NULL;
+	if (key != NULL)
+		(void) htable_shared_look(&shared, key, 0, answer, &(uint64) {0});
+	if (htable_session_now(connection) < answer->until)
+		return answer->is_yes;
+	answer->is_yes = ask(connection, arg);
+	answer->until = htable_session_now(connection) + (answer->is_yes ? yes_ttl_ms : NEGATIVE_ANSWER_TTL_MS);
+	if (key != NULL)
+		htable_shared_publish(&shared, key, answer, sizeof(*answer), &(uint64) {0});
+	return answer->is_yes;
+}
 
 static rc_status
 ask_if_expired_cells_are_omitted(rc_admin *admin, rc_bytes name, void *omits, rc_error *err)
@@ -108,36 +137,36 @@ ask_if_expired_cells_are_omitted(rc_admin *admin, rc_bytes name, void *omits, rc
 	return rc_admin_can(admin, RC_CAN_OMIT_EXPIRED_CELLS, omits, err);
 }
 
-static void
-renew_raw_read_answer(HtableConnection *connection, RawReadAnswer *answer)
+static bool
+master_omits_expired_cells(HtableConnection *connection, const void *unused)
 {
-	static HtableShared shared = {"htable_fdw_raw_reads", SHARED_CLUSTERS, sizeof(RawReadAnswer)};
-	uint64		cluster = htable_host_cluster_number(htable_session_host(connection));
-	bool		is_shared = cluster != 0 && htable_shared_attach(&shared);
-	char	   *key = psprintf(UINT64_FORMAT, cluster);
 	bool		omits = false;
 
-	if (is_shared)
-		(void) htable_shared_look(&shared, key, 0, answer, &(uint64) {0});
-	if (htable_session_now(connection) < answer->until)
-		return;
-	answer->omits_expired_cells = htable_master_ask(connection, ask_if_expired_cells_are_omitted, NULL,
-													RELEASE_TIMEOUT_MS, &omits, &(rc_error) {0}) == RC_OK && omits;
-	answer->until = htable_session_now(connection) +
-		(answer->omits_expired_cells ? OMITS_EXPIRED_CELLS_TTL_MS : SHOWS_EXPIRED_CELLS_TTL_MS);
-	if (is_shared)
-		htable_shared_publish(&shared, key, answer, sizeof(*answer), &(uint64) {0});
+	return htable_master_ask(connection, ask_if_expired_cells_are_omitted, NULL, RELEASE_TIMEOUT_MS, &omits,
+							 &(rc_error) {0}) == RC_OK && omits;
 }
 
 /* Region servers do not tell their release, and no read shows the difference.  An upgrade begins with the master. */
 bool
 htable_raw_reads_omit_expired_cells(HtableConnection *connection)
 {
-	RawReadEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_RAW_READS, "", sizeof(RawReadEntry));
+	return answer_for_cluster(connection, "raw reads", OMITS_EXPIRED_CELLS_TTL_MS, master_omits_expired_cells, NULL);
+}
 
-	if (htable_session_now(connection) >= entry->answer.until)
-		renew_raw_read_answer(connection, &entry->answer);
-	return entry->answer.omits_expired_cells;
+static bool
+server_of_read_is_new_enough(HtableConnection *connection, const void *arg)
+{
+	const rc_read *read = arg;
+
+	return htable_servers_filter_correctly(connection, (const char *) read->table.data, read);
+}
+
+bool
+htable_cluster_compares_positions(HtableConnection *connection, const char *table_name, rc_bytes key)
+{
+	rc_read		read = {.table = htable_text_bytes(table_name),.ranges = &(rc_range) {.start = key},.nranges = 1};
+
+	return answer_for_cluster(connection, "positions", COMPARES_POSITIONS_TTL_MS, server_of_read_is_new_enough, &read);
 }
 
 /* ---- the report ---- */

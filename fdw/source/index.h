@@ -147,8 +147,8 @@ extern HtableIndex *htable_make_own_index(const HtableMapping *table, const Htab
 										  const char **obstacle);
 
 /*
- * Makes a row's entry in the current memory context.  `cells` has the stored bytes for each of index->columns, with
- * NULL data for an absent cell.  Returns false and sets *bad if one does not decode, or if the entry is too long.
+ * Makes a row's entry in the current memory context.  `cells` has the stored value for each of index->columns, with
+ * NULL data for an absent one.  Returns false and sets *bad if one does not decode, or if the entry is too long.
  */
 extern bool htable_own_entry_make(const HtableIndex *index, const HtableMapping *table, rc_bytes row_key,
 								  const rc_bytes *cells, HtableIndexEntry *entry, HtableBadValue *bad);

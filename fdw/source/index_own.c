@@ -87,6 +87,8 @@ htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definit
 		append_with_length(text, column->family);
 		append_with_length(text, column->qualifier);
 		append_with_length(text, column->codec->null_form);
+		if (column->element > 0)
+			appendStringInfo(text, " %d", column->element);
 	}
 	INIT_CRC32C(crc);
 	COMP_CRC32C(crc, text->data, text->len);
@@ -119,7 +121,7 @@ htable_column_has_alias(const HtableMapping *table, const HtableColumn *column)
 static const char *
 why_column_cannot_be_indexed(const HtableMapping *table, const HtableColumn *column)
 {
-	if ((column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_CELL) || column->element > 0 ||
+	if ((column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_CELL) ||
 		htable_column_has_alias(table, column))
 		return psprintf("Column \"%s\" is neither a part of the row key nor the only column of a cell.", column->name);
 	if (column->kind == HTABLE_COLUMN_CELL && column->on_bad != HTABLE_ON_BAD_ERROR)

@@ -237,6 +237,38 @@ note_undeclared(Check *check, const rc_row *row, const rc_cell *cell)
 	return !is_used;
 }
 
+/* Notes the elements of a declared cell that no column shows, and returns whether there are any. */
+static bool
+note_undeclared_elements(Check *check, const rc_cell *cell)
+{
+	const HtableMapping *mapping = check->table->mapping;
+	Bitmapset  *declared = NULL;
+	rc_phoenix_row packed;
+	bool		found = false;
+
+	if (!mapping->is_packed || !rc_phoenix_row_open(&packed, cell->value))
+		return false;
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && rc_bytes_equal(mapping->columns[i]->qualifier, cell->qualifier) &&
+			rc_bytes_equal(mapping->columns[i]->family, cell->family))
+			declared = bms_add_member(declared, mapping->columns[i]->element);
+	}
+	for (int i = 1; i <= rc_phoenix_row_last(&packed) && !bms_is_member(0, declared); i++)
+	{
+		char		name[32];
+
+		if (bms_is_member(i, declared) || rc_phoenix_row_get(&packed, i, &(bool) {0}).data == NULL)
+			continue;
+		found = true;
+		snprintf(name, sizeof(name), "(element %d)", i);
+		if (check->undeclared.len < UNDECLARED_BYTES && strstr(check->undeclared.data, name) == NULL)
+			appendStringInfo(&check->undeclared, " %s", name);
+	}
+	bms_free(declared);
+	return found;
+}
+
 static bool
 find_undeclared(void *arg, size_t range, const rc_row *row)
 {
@@ -247,9 +279,10 @@ find_undeclared(void *arg, size_t range, const rc_row *row)
 	for (size_t c = 0; c < row->ncells; c++)
 	{
 		CHECK_FOR_INTERRUPTS();
+		if (htable_cell_is_declared(check->table->mapping, &row->cells[c]))
+			has_undeclared |= note_undeclared_elements(check, &row->cells[c]);
 		/* The families "L#..." hold Phoenix's local indexes. */
-		if (!htable_cell_is_declared(check->table->mapping, &row->cells[c]) &&
-			(row->cells[c].family.len < 2 || memcmp(row->cells[c].family.data, "L#", 2) != 0))
+		else if (row->cells[c].family.len < 2 || memcmp(row->cells[c].family.data, "L#", 2) != 0)
 			has_undeclared |= note_undeclared(check, row, &row->cells[c]);
 		is_shown = is_shown || htable_mapping_reads_family(check->table->mapping, row->cells[c].family);
 	}
@@ -260,13 +293,21 @@ find_undeclared(void *arg, size_t range, const rc_row *row)
 	return check->sample_rows == 0 || check->bytes <= CHECK_BYTES;
 }
 
-/* Reads the rows again, without values, and fills check->undeclared. */
+/* Reads the rows again, with the values of packed cells only, and fills check->undeclared. */
 static void
 search_undeclared_cells(Check *check, bool in_all_families)
 {
 	rc_read    *read = &check->table->read;
 	const HtableMapping *mapping = check->table->mapping;
+	List	   *packed = NIL;
 
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && htable_column_is_packed(mapping->columns[i]) &&
+			!htable_column_repeats_cell(mapping->columns[i]))
+			packed = lappend(packed, &mapping->columns[i]->qualifier);
+	}
+	read->references &= packed == NIL;
 	htable_columnset_select_families(read, htable_declared_families(mapping));
 	if (in_all_families)
 		read->ncolumns = 0;
@@ -274,7 +315,8 @@ search_undeclared_cells(Check *check, bool in_all_families)
 	read->store_limit = 2 * MaxHeapAttributeNumber; /* An undeclared family may be too wide for a response. */
 	read->limit = check->sample_rows == 0 ? 0 : Max(read->limit, (SIMILAR_ROWS - 1) / read->nranges + 1);
 	if (mapping->options->can->filters)
-		read->filter = htable_fetch_no_values_filter(check->table->connection);
+		read->filter = packed == NIL ? htable_fetch_no_values_filter(check->table->connection) :
+			htable_value_stripping_filter(packed, htable_session_host(check->table->connection));
 	check->bytes = 0;
 	initStringInfo(&check->undeclared);
 	htable_probe_table(check->table, find_undeclared, check);

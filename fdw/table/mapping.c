@@ -287,8 +287,8 @@ check_encoding(const HtableMapping *mapping, const HtableColumn *column,
 		reason = "\"phoenix_type\" needs \"encoding\" to be \"phoenix\"";
 	else if (options->null != NULL && htable_encoding_fixes_null(options->encoding))
 		reason = "\"null\" needs an \"encoding\" without its own NULL";
-	else if (options->element > 0 && !phoenix)
-		reason = "\"element\" needs \"encoding\" to be \"phoenix\"";
+	else if (options->element > 0 && htable_encoding_is_record(options->encoding))
+		reason = "\"element\" needs an \"encoding\" other than that of a record";
 	if (reason != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -359,7 +359,8 @@ make_column(HtableMapping *mapping, const HtableTableOptions *table, Form_pg_att
 	}
 	check_encoding(mapping, column, options);
 	set_missing(mapping, column, options);
-	column->element = options->element;
+	column->element = column->kind == HTABLE_COLUMN_CELL ? options->element : 0;
+	column->position = column->element > 0 ? options->position : 0;
 	if (column->kind == HTABLE_COLUMN_TYPE)
 		return column;
 	/* names are UTF-8, whatever the encoding of values is */
@@ -483,6 +484,7 @@ read_mapping(Oid relid, const HtableColumnType *types)
 	}
 	PG_END_TRY();
 	complete_keys(mapping, table);
+	htable_complete_packed_cells(mapping);
 	collect_families(mapping, table);
 	mapping->own_indexes = htable_index_definitions_read(table->index_definitions);
 	return mapping;

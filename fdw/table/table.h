@@ -42,7 +42,9 @@ typedef struct HtableColumn
 	bool		generated;		/* The column is a stored generated column. */
 	rc_bytes	family;			/* Column family of a cell or map, in UTF-8 as HBase has it. */
 	rc_bytes	qualifier;		/* Qualifier of a cell; for a map the qualifier prefix, which may be empty. */
-	int			element;		/* Position in a cell that holds several columns, or 0. */
+	int			element;		/* Number within a packed cell, or 0. */
+	int			position;		/* Byte offset of the element in every row's cell, or 0. */
+	AttrNumber	packed_with;	/* For an element, the first column that is an element of the same cell; else 0. */
 	HtableMapEncoding map_encoding;
 	int			nkeys;			/* Number of map members in `keys` that the query uses; -1 means all. */
 	rc_bytes   *keys;
@@ -116,6 +118,7 @@ typedef struct HtableMapping
 	rc_bytes   *families;		/* Declared families, sorted and unique; if there are none, all are read. */
 	int			nfamilies;
 	bool		has_missing;	/* A column has the option `missing`. */
+	bool		is_packed;		/* A column is an element in another encoding than Phoenix's. */
 	bool		has_marker;		/* The table has the option row_marker. */
 	rc_bytes	marker_family;
 	rc_bytes	marker_qualifier;
@@ -239,6 +242,40 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 	return qualifier.len >= map->qualifier.len &&
 		memcmp(qualifier.data, map->qualifier.data, map->qualifier.len) == 0;
 }
+
+/* ---- packed_cell.c: cells that hold several columns ---- */
+
+/* Sets packed_with and is_packed.  Raises 22023 if the options "position" contradict the columns' widths. */
+extern void htable_complete_packed_cells(HtableMapping *mapping);
+
+/* Is the column an element of a packed table?  Phoenix's immutable tables have other rules for upserts. */
+static inline bool
+htable_column_is_packed(const HtableColumn *column)
+{
+	return column->element > 0 && column->codec->encoding != HTABLE_ENCODING_PHOENIX;
+}
+
+/* Does an earlier column have this column's packed cell?  A loop over cells skips such columns. */
+static inline bool
+htable_column_repeats_cell(const HtableColumn *column)
+{
+	return column->element > 0 && column->packed_with != column->attnum;
+}
+
+/* Returns these columns, and all that share a packed cell with one of them.  The result may be `attnos` itself. */
+extern const Bitmapset *htable_with_columns_of_same_cells(const HtableMapping *mapping, const Bitmapset *attnos);
+
+/* Returns the columns with a position in the cell of this element, in the order of their elements. */
+extern List *htable_positioned_columns(const HtableMapping *mapping, const HtableColumn *element);
+
+/* Returns the type's width in encoding "postgres" if its columns can have a position, and otherwise 0. */
+extern int	htable_width_at_position(Oid typid);
+
+/*
+ * Replaces the value of a cell by the column's part of it, whose data is NULL if the cell or the element is absent.
+ * Returns false if a packed cell is malformed.
+ */
+extern bool htable_take_value_of_column(const HtableColumn *column, rc_bytes *value);
 
 /* ---- privilege.c: which keys and values messages may show to the current role ---- */
 

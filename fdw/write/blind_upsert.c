@@ -83,7 +83,9 @@ find_column_needing_old_row(const HtableModify *modify, const ModifyTableState *
 
 		if (column == NULL || column->kind == HTABLE_COLUMN_KEY)
 			continue;
-		if (column->element > 0 ||
+		/* Only an exclusive table is known to have no other elements in the cell. */
+		if ((column->element > 0 && (!bms_is_member(i + 1, set) || !mapping->options->exclusive ||
+									 column->codec->encoding != HTABLE_ENCODING_POSTGRES)) ||
 			!(bms_is_member(i + 1, set) ? column->kind == HTABLE_COLUMN_CELL :
 			  upsert_can_ignore_column(modify, state, returning, column)))
 			return column;

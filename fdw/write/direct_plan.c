@@ -161,7 +161,7 @@ cell_quals_are_all_equalities(const ForeignScan *scan, const HtableMapping *mapp
 			intVal(lsecond(cond)) > mapping->natts)
 			return false;
 		column = htable_mapping_column(mapping, intVal(lsecond(cond)));
-		if (column->kind != HTABLE_COLUMN_CELL || column->missing.data != NULL)
+		if (column->kind != HTABLE_COLUMN_CELL || column->missing.data != NULL || column->element > 0)
 			return false;
 	}
 	return true;

@@ -31,7 +31,7 @@ struct HtableEncoder
 	bool	   *clears;			/* by column: it is to be NULL where it is */
 	bool	   *nulls;			/* ... and whether it is, in the row under way */
 	Bitmapset  *shared;			/* Places in `cells` of columns that show one cell.  They must agree, so none keeps its bytes. */
-	List	   *singles;		/* HtableSingleCell *: cells that are several columns */
+	List	   *packed;			/* HtablePackedCell *: cells that are several columns */
 	HtableColumn **maps;
 	bool	   *clears_map;
 	bool		overwrites;		/* The row may exist, and keeps the cells of the other columns. */
@@ -208,6 +208,23 @@ may_collide(const HtableEncoder *encoder)
 	return false;
 }
 
+static bool
+may_collide_with_packed_cell(const HtableEncoder *encoder)
+{
+	ListCell   *lc;
+
+	foreach(lc, encoder->packed)
+	{
+		for (int i = 0; i < encoder->ncells; i++)
+		{
+			if (same_cell(encoder->cells[i]->family, encoder->cells[i]->qualifier,
+						  ((HtablePackedCell *) lfirst(lc))->first))
+				return true;
+		}
+	}
+	return encoder->packed != NIL && encoder->nmaps > 0;
+}
+
 HtableEncoder *
 htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared)
 {
@@ -229,7 +246,7 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 		if (column == NULL || (attnos != NULL && !bms_is_member(i + 1, attnos)))
 			continue;
 		if (column->kind == HTABLE_COLUMN_CELL && column->element > 0)
-			htable_singlecell_add(&encoder->singles, column);
+			htable_packed_cell_add(mapping, &encoder->packed, column);
 		else if (column->kind == HTABLE_COLUMN_CELL)
 		{
 			encoder->clears[encoder->ncells] = bms_is_member(i + 1, cleared);
@@ -251,8 +268,7 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 				 errmsg("foreign table \"%s\" has more than %d maps, which cannot be written",
 						mapping->relname, MAX_MAPS)));
 	encoder->shared = find_shared(encoder);
-	encoder->may_collide = encoder->shared != NULL || may_collide(encoder) ||
-		(encoder->singles != NIL && encoder->nmaps + encoder->ncells > 0);
+	encoder->may_collide = encoder->shared != NULL || may_collide(encoder) || may_collide_with_packed_cell(encoder);
 	return encoder;
 }
 
@@ -285,6 +301,19 @@ htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_ce
 
 /* ---- columns ---- */
 
+bool
+htable_empty_value_is_stored(const HtableMapping *mapping, const HtableColumn *column)
+{
+	if (htable_codec_empty_is_null(column->codec) && column->not_null)
+		ereport(ERROR,
+				(errcode(ERRCODE_NOT_NULL_VIOLATION),
+				 errmsg("empty value in column \"%s\" of foreign table \"%s\" violates not-null constraint",
+						column->name, mapping->relname),
+				 errdetail("It is NULL in encoding \"%s\".",
+						   htable_encoding_name(column->codec->encoding))));
+	return !htable_codec_empty_is_null(column->codec);
+}
+
 /* False: it is no cell, since no bytes are NULL in the column's encoding. */
 static bool
 encode_cell(const HtableEncoder *encoder, const HtableColumn *column, Datum value, const HtableStoredRow *stored, HtableRows *rows)
@@ -296,28 +325,10 @@ encode_cell(const HtableEncoder *encoder, const HtableColumn *column, Datum valu
 	if (old == NULL || old->value.data == NULL || !htable_codec_keep(column->codec, old->value, value, &rows->bytes))
 		column->codec->encode(column->codec, value, &rows->bytes);
 	cell->value = offset_view(rows, begin);
-	if (likely(cell->value.len > 0) || !htable_codec_empty_is_null(column->codec))
+	if (likely(cell->value.len > 0) || htable_empty_value_is_stored(encoder->mapping, column))
 		return true;
-	if (column->not_null)
-		ereport(ERROR,
-				(errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("empty value in column \"%s\" of foreign table \"%s\" violates not-null constraint",
-						column->name, encoder->mapping->relname),
-				 errdetail("It is NULL in encoding \"%s\".",
-						   htable_encoding_name(column->codec->encoding))));
 	rows->ncells--;
 	return false;
-}
-
-static void
-encode_single(const HtableEncoder *encoder, const HtableSingleCell *single, TupleTableSlot *slot,
-			  const HtableStoredRow *stored, HtableRows *rows)
-{
-	rc_cell    *cell = add_cell(rows, single->family, single->qualifier);
-	int			begin = rows->bytes.len;
-
-	htable_singlecell_encode(encoder->mapping, single, slot, stored, &rows->bytes);
-	cell->value = offset_view(rows, begin);
 }
 
 static void
@@ -495,8 +506,13 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 		if (encoder->nulls[i])
 			encode_null(encoder, i, stored, rows);
 	}
-	foreach(lc, encoder->singles)
-		encode_single(encoder, lfirst(lc), slot, stored, rows);
+	foreach(lc, encoder->packed)
+	{
+		const HtablePackedCell *packed = lfirst(lc);
+		rc_bytes	value = append_bytes(rows, htable_packed_cell_encode(encoder->mapping, packed, slot, stored));
+
+		add_cell(rows, packed->first->family, packed->first->qualifier)->value = value;
+	}
 	for (int i = 0; i < encoder->nmaps; i++)
 	{
 		HtableColumn *column = encoder->maps[i];

@@ -137,7 +137,7 @@ htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row, const rc
 
 		if (column->kind != HTABLE_COLUMN_CELL)
 			continue;
-		if (column->codec->null_form.data != NULL)
+		if (column->codec->null_form.data != NULL && column->element == 0)
 		{
 			StringInfoData form;
 

@@ -40,7 +40,8 @@ typedef struct HtableRow
 	uint64		replaced;		/* Bit n is set if the row replaces all cells of the encoder's n-th map. */
 	/* Columns that an upsert does not write, but that a constraint or generated column has evaluated as NULL. */
 	Bitmapset  *assumed_nulls;
-	/* conditions that the columns assumed_nulls are NULL; set once the stored row is read */
+	Bitmapset  *kept_elements;	/* Columns of packed cells that an upsert does not write. */
+	/* conditions that the cells of both these sets of columns are unchanged; set once the stored row is read */
 	rc_netrow  *assumed;
 	int			first_cell;		/* index of the first cell in HtableRows.cells; used until htable_rows_fix */
 	int		   *order;			/* indexes of the cells sorted by column; built on demand by htable_row_find */
@@ -121,30 +122,33 @@ extern bool htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row,
  */
 extern int	htable_row_find(HtableRow *row, rc_bytes family, rc_bytes qualifier);
 
-/* ---- singlecell.c: cells in which Phoenix keeps all columns of a family ---- */
+/* Returns whether a value without bytes differs from NULL.  Otherwise raises 23502 if the column is NOT NULL. */
+extern bool htable_empty_value_is_stored(const HtableMapping *mapping, const HtableColumn *column);
 
-typedef struct HtableSingleCell
+/* ---- packed_encoder.c: cells that hold several columns ---- */
+
+typedef struct HtablePackedCell
 {
-	rc_bytes	family;
-	rc_bytes	qualifier;
-	List	   *columns;		/* the HtableColumn structs stored in this cell */
-	Bitmapset  *written;		/* positions of those columns in the cell's array of values */
-	int			elements;		/* highest array position that is written */
-} HtableSingleCell;
+	const HtableColumn *first;	/* One of the cell's columns. */
+	List	   *positioned;		/* All columns of the cell that have a position, whether written or not. */
+	List	   *columns;		/* The columns that are written. */
+	Bitmapset  *written;		/* Their elements. */
+	int			elements;		/* The highest element of all these columns. */
+} HtablePackedCell;
 
-/* Adds the column to its HtableSingleCell in the list, creating that if needed. */
-extern void htable_singlecell_add(List **cells, HtableColumn *column);
+/* Adds a written column to its HtablePackedCell in the list, creating that if needed. */
+extern void htable_packed_cell_add(const HtableMapping *mapping, List **cells, HtableColumn *column);
 
 /*
- * Appends the cell's value for a row to `out`, even if all columns are NULL.  Elements that are not written are copied
- * from `stored`, the row as it was read, which may be NULL.  Errors: 22P03, 54000 and those of codecs.
+ * Returns the cell's value for a row, even if all columns are NULL.  Elements that are not written are copied from
+ * `stored`, the row as it was read, which may be NULL.  Errors: 22023, 22P03, 54000 and those of codecs.
  */
-extern void htable_singlecell_encode(const HtableMapping *mapping, const HtableSingleCell *cell,
-									 TupleTableSlot *slot, const HtableStoredRow *stored,
-									 StringInfo out);
+extern rc_bytes htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *cell,
+										  TupleTableSlot *slot, const HtableStoredRow *stored);
 
-/* Raises 0A000 unless an upsert writes all columns that Phoenix stores in a single cell. */
-extern void htable_singlecell_check_upsert(const HtableMapping *mapping, Bitmapset *named);
+/* Returns the cell of an upsert with the stored values of row->kept_elements, and of undeclared elements. */
+extern rc_bytes htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *first,
+											const HtableRow *row, rc_bytes proposed, const rc_cell *stored);
 
 /* ---- statement.c: a relation that a statement writes to ---- */
 

@@ -6,6 +6,9 @@
  * a value.  PostgreSQL sees NULL there, so what is computed from such a column is right only if the stored row is
  * NULL there too, as a new row is.  A row with a timestamp also writes that NULL, or the value of an older row
  * that arrives later would show through.
+ *
+ * A packed cell is written whole, so its other columns are copied from the stored row, and COMMIT checks that it is
+ * unchanged.  A bulk load reads no rows, and so must find no such cell.
  */
 #include "insert_common.h"
 #include "fdw/source/row_marks.h"
@@ -134,6 +137,31 @@ add_constraint_column_groups(HtableModify *modify, List *conditions, Bitmapset *
 		add_expr_input_column_group(modify, lfirst(lc), named, (ExprInputColumns) {0});
 }
 
+/* Sets HtableInsert.unnamed_elements, or raises 0A000 if their values could not be kept. */
+static void
+find_unnamed_elements(HtableModify *modify, const Bitmapset *named)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || column->element == 0 || bms_is_member(i + 1, named))
+			continue;
+		if (!htable_column_is_packed(column) || modify->mode == HTABLE_WRITE_THROUGH || mapping->timestamp != NULL ||
+			mapping->row_ttl > 0 || mapping->options->shape != HTABLE_SHAPE_ROW)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("the statement must name column \"%s\" of foreign table \"%s\"",
+							column->name, mapping->relname),
+					 errdetail("With \"insert_mode\" \"upsert\" other columns stay, but %s in one cell.",
+							   htable_column_is_packed(column) ? "the packed columns are written together" :
+							   "Phoenix keeps all of the family")));
+		modify->insert->unnamed_elements = bms_add_member(modify->insert->unnamed_elements, i + 1);
+	}
+}
+
 void
 htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning)
 {
@@ -143,7 +171,7 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	ListCell   *lc;
 
 	refuse_returning_unwritten(modify, named, returning);
-	htable_singlecell_check_upsert(modify->mapping, named);
+	find_unnamed_elements(modify, named);
 	add_constraint_column_groups(modify, RelationGetPartitionQual(rel), named);
 	/* PostgreSQL has translated the check options for a partition, but sets those of the target relation only later. */
 	if (check_options == NIL && plan != NULL && plan->operation == CMD_INSERT && plan->withCheckOptionLists != NIL)
@@ -215,7 +243,7 @@ htable_refuse_stale_records(const HtableModify *modify, const Bitmapset *written
 }
 
 Bitmapset *
-htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
+htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bitmapset **kept_elements)
 {
 	const HtableColumn *time = modify->mapping->timestamp;
 	Bitmapset  *assumed = NULL;
@@ -243,7 +271,18 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 				htable_mapping_column(modify->mapping, attnum)->kind == HTABLE_COLUMN_MAP;
 		}
 		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
+		if (!writes && group->generated > 0 && htable_mapping_column(modify->mapping, group->generated)->element > 0)
+			*kept_elements = bms_add_member(*kept_elements, group->generated);
 	}
+	for (int attnum = -1; (attnum = bms_next_member(modify->insert->unnamed_elements, attnum)) >= 0;)
+	{
+		if (slot->tts_isnull[attnum - 1])
+			*kept_elements = bms_add_member(*kept_elements, attnum);
+	}
+	if (modify->mode == HTABLE_WRITE_BULK)
+		assumed = bms_add_members(assumed, *kept_elements);
+	else
+		modify->insert->reads_kept |= *kept_elements != NULL;
 	foreach(lc, modify->mapping->options->shape == HTABLE_SHAPE_ROW ? modify->insert->column_groups : NIL)
 	{
 		for (int attnum = -1;
@@ -266,17 +305,45 @@ htable_upsert_refuse_stored_value(const HtableModify *modify, const HtableRow *r
 			 errhint("Name the column, or use UPDATE.")));
 }
 
+/* Does the cell give the column a value?  A malformed one may. */
+static bool
+cell_has_value(const HtableColumn *column, const rc_cell *cell)
+{
+	rc_bytes	value = cell->value.len > 0 ? cell->value : htable_text_bytes("");
+
+	return !htable_take_value_of_column(column, &value) ||
+		(value.data != NULL && !htable_codec_is_null(column->codec, value));
+}
+
+static void
+complete_packed_cells(const HtableMapping *mapping, HtableRow *row, const rc_row *stored)
+{
+	const Bitmapset *columns = htable_with_columns_of_same_cells(mapping, row->kept_elements);
+
+	for (int attnum = -1; (attnum = bms_next_member(columns, attnum)) >= 0;)
+	{
+		const HtableColumn *column = htable_mapping_column(mapping, attnum);
+		const rc_cell *old = htable_column_repeats_cell(column) ? NULL :
+			rc_net_find_stored(stored, column->family, column->qualifier);
+		rc_cell    *new = old != NULL ? &row->cells[htable_row_find(row, column->family, column->qualifier)] : NULL;
+
+		if (new != NULL)
+			new->value = htable_packed_cell_complete(mapping, column, row, new->value, old);
+	}
+}
+
 void
 htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, const rc_row *stored)
 {
 	int64		since = modify->mapping->row_ttl > 0 ?
 		Max(htable_row_now(PG_INT64_MAX) - modify->mapping->row_ttl, 0) : 0;
-	HtableCompared *compared = palloc(sizeof(HtableCompared) * bms_num_members(row->assumed_nulls));
+	Bitmapset  *read = bms_union(row->assumed_nulls, row->kept_elements);
+	HtableCompared *compared = palloc(sizeof(HtableCompared) * bms_num_members(read));
 	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * bms_num_members(row->assumed_nulls));
 	rc_netrow  *assumed = row->assumed = palloc(sizeof(rc_netrow));
 
 	*assumed = (rc_netrow) {.compared = compared,.scopes = scopes};
-	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
+	for (int attnum = -1; (attnum = bms_next_member(read, attnum)) >= 0;)
 	{
 		const HtableColumn *column = htable_mapping_column(modify->mapping, attnum);
 		const rc_cell *cell = rc_net_find_stored(stored, column->family, column->qualifier);
@@ -288,9 +355,10 @@ htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, con
 				column->family, column->qualifier, cell != NULL ? cell->value : (rc_bytes) {NULL, 0}, since
 			};
 		if (column->kind == HTABLE_COLUMN_MAP ? scopes[assumed->nscopes - 1].nknown > 0 :
-			cell != NULL && !htable_codec_is_null(column->codec, cell->value))
+			cell != NULL && bms_is_member(attnum, row->assumed_nulls) && cell_has_value(column, cell))
 			htable_upsert_refuse_stored_value(modify, row, column);
 	}
+	complete_packed_cells(modify->mapping, row, stored);
 	qsort(compared, assumed->ncompared, sizeof(HtableCompared), htable_column_order);
 	assumed->ncompared = qunique(compared, assumed->ncompared, sizeof(HtableCompared), htable_column_order);
 }

@@ -60,7 +60,7 @@ writer_finish(writer *w, uint8_t version, rc_status status, rc_bytes *out)
 	int32_t		last = n > 0 && !w->offsets.failed ?
 		(int32_t) rc_load_u32(w->offsets.data + 4 * (n - 1)) : 0;
 	int32_t		bias = version == VERSION_ARRAY ? ARRAY_BIAS : 0;
-	bool		wide = last - bias > INT16_MAX || last < INT16_MIN;
+	bool		wide = last - bias > INT16_MAX || last < -INT16_MAX;
 
 	if (status == RC_OK && buf->len > INT32_MAX)
 		status = RC_TOO_LARGE;
@@ -178,11 +178,14 @@ rc_phoenix_row_write(const rc_host *host, const rc_bytes *elements, size_t n, rc
 
 	/* element 0 is no column: it lets every place but its own be negative */
 	put_offset(&w, false);
-	rc_buf_put_u8(&w.values, 'x');
+	rc_buf_put_u8(&w.values, RC_PHOENIX_ROW_FIRST_BYTE);
 	for (size_t i = 0; i < n; i++)
 	{
 		put_offset(&w, elements[i].data == NULL);
-		rc_buf_put(&w.values, elements[i].data, elements[i].len);
+		if (elements[i].data != NULL)
+			rc_buf_put(&w.values, elements[i].data, elements[i].len);
+		for (size_t j = 0; elements[i].data == NULL && j < elements[i].len; j++)
+			rc_buf_put_u8(&w.values, 0);
 	}
 	return writer_finish(&w, VERSION_ROW, RC_OK, out);
 }
@@ -316,6 +319,12 @@ size_t
 rc_phoenix_row_last(const rc_phoenix_row *row)
 {
 	return row->elements.n > 0 ? row->elements.n - 1 : 0;
+}
+
+size_t
+rc_phoenix_row_offset(const rc_phoenix_row *row, size_t element)
+{
+	return offset_of(&row->elements, element);
 }
 
 rc_bytes

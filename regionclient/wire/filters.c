@@ -56,6 +56,7 @@ typedef enum filter_kind
 	CELL,
 	COLUMN_VALUE,
 	COLUMN_PREFIX,
+	COLUMN_COMPONENT,
 	COLUMN_PATTERN,
 	COLUMN_EXISTS,
 	ONE_TIME,
@@ -78,6 +79,7 @@ static const char *const java_classes[] = {
 	[CELL] = JAVA_FILTER("ColumnValueFilter"),
 	[COLUMN_VALUE] = JAVA_FILTER("SingleColumnValueFilter"),
 	[COLUMN_PREFIX] = JAVA_FILTER("SingleColumnValueFilter"),
+	[COLUMN_COMPONENT] = JAVA_FILTER("SingleColumnValueFilter"),
 	[COLUMN_PATTERN] = JAVA_FILTER("SingleColumnValueFilter"),
 	[COLUMN_EXISTS] = JAVA_FILTER("SingleColumnValueFilter"),
 	[ONE_TIME] = JAVA_FILTER("DependentColumnFilter"),
@@ -100,7 +102,7 @@ struct rc_filter
 	rc_bytes	family;			/* CELL, COLUMN_*, ONE_TIME; our copy */
 	rc_bytes	qualifier;		/* likewise */
 	bool		filter_if_missing;	/* COLUMN_* */
-	int32_t		before;			/* NTH_COLUMN */
+	int32_t		before;			/* NTH_COLUMN: columns to skip; COLUMN_COMPONENT: bytes to skip */
 	bool		must_pass_all;	/* LIST */
 	rc_filter **children;		/* LIST, SKIP; NULL when there are none */
 	size_t		nchildren;
@@ -206,6 +208,17 @@ rc_filter *
 rc_filter_column_prefix(const rc_host *host, rc_bytes family, rc_bytes qualifier, rc_bytes prefix)
 {
 	return column_new(host, COLUMN_PREFIX, family, qualifier, RC_EQUAL, prefix, true);
+}
+
+rc_filter *
+rc_filter_column_component(const rc_host *host, rc_bytes family, rc_bytes qualifier, int32_t offset, rc_compare op,
+						   rc_bytes value)
+{
+	rc_filter  *filter = column_new(host, COLUMN_COMPONENT, family, qualifier, op, value, true);
+
+	if (filter != NULL)
+		filter->before = offset;
+	return filter;
 }
 
 rc_filter *
@@ -467,6 +480,12 @@ put_comparing(const rc_filter *filter, rc_buf *body)
 		comparator.name = JAVA_FILTER("RegexStringComparator");
 		put_pattern(filter->operand, &inner);
 	}
+	else if (filter->kind == COLUMN_COMPONENT)
+	{
+		comparator.name = JAVA_FILTER("BinaryComponentComparator");
+		rc_field_put_bytes(&inner, 1, filter->operand);
+		rc_field_put_varint(&inner, 2, (uint64_t) filter->before);
+	}
 	else if (filter->kind != COLUMN_EXISTS)
 	{
 		comparator.name = filter->kind == COLUMN_PREFIX ? JAVA_FILTER("BinaryPrefixComparator")
@@ -569,6 +588,7 @@ put_filter(const rc_filter *filter, rc_buf *out, int depth)
 		case CELL:
 		case COLUMN_VALUE:
 		case COLUMN_PREFIX:
+		case COLUMN_COMPONENT:
 		case COLUMN_PATTERN:
 		case COLUMN_EXISTS:
 			put_comparing(filter, &body);

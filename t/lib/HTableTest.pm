@@ -76,6 +76,7 @@ sub make_server
 	my ($self, $db, $name, %options) = @_;
 	$options{quorum} //= _need('HTABLE_QUORUM') unless $options{bootstrap};
 	$options{weak_write_check} //= 'on' if release_is_before('2.3');
+	$options{move_layout} //= $ENV{HTABLE_TEST_LAYOUT} if $ENV{HTABLE_TEST_LAYOUT};
 	%options = (auth => 'kerberos', keytab => "$ENV{HTABLE_KEYTABS}/pgsvc.keytab", principal => 'pgsvc', %options)
 		if $ENV{HTABLE_KEYTABS};
 	my $list = join ', ', map { "$_ " . $db->quote($options{$_}) } sort keys %options;

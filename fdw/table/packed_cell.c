@@ -1,0 +1,136 @@
+/*
+ * packed_cell.c
+ *		Describes the cells that hold several columns: those of packed tables, and of Phoenix's immutable tables.
+ *
+ * Each such column is an element of its cell, in the format of rc_phoenix_row.  An element of a fixed width may also
+ * have a position, a byte offset that is the same in every row.  The writer pads for absent elements to keep it, and
+ * region servers compare the bytes there.
+ */
+#include "table.h"
+
+int
+htable_width_at_position(Oid typid)
+{
+	HtableColumnOptions options = {.encoding = HTABLE_ENCODING_POSTGRES};
+	const HtableCodec *codec = htable_postgres_supports_type(typid) ? htable_codec_make(&options, typid, -1, "") : NULL;
+
+	return codec != NULL && codec->key_order != HTABLE_KEY_OPAQUE && codec->key_order != HTABLE_KEY_LEADING ?
+		codec->width : 0;
+}
+
+static int
+compare_elements(const ListCell *a, const ListCell *b)
+{
+	return ((const HtableColumn *) lfirst(a))->element - ((const HtableColumn *) lfirst(b))->element;
+}
+
+List *
+htable_positioned_columns(const HtableMapping *mapping, const HtableColumn *element)
+{
+	List	   *columns = NIL;
+
+	Assert(element->packed_with > 0);
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		HtableColumn *column = mapping->columns[i];
+
+		if (column != NULL && column->position > 0 && column->packed_with == element->packed_with)
+			columns = lappend(columns, column);
+	}
+	list_sort(columns, compare_elements);
+	return columns;
+}
+
+/* Undeclared elements, such as those of dropped columns, may leave a gap before a position. */
+static void
+check_positions(const HtableMapping *mapping, const List *columns)
+{
+	int			element = 0;
+	int			begin = 0;
+	int			end = 1;
+	ListCell   *lc;
+
+	foreach(lc, columns)
+	{
+		const HtableColumn *column = lfirst(lc);
+		int			width = column->codec->encoding == HTABLE_ENCODING_POSTGRES ?
+			htable_width_at_position(column->typid) : 0;
+		int			expected = column->element == element ? begin : end;
+
+		if (width == 0 || column->position < expected ||
+			(column->position > expected && column->element <= element + 1))
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the position %d",
+							column->name, mapping->relname, column->position),
+					 width == 0 ?
+					 errdetail("A position needs encoding \"postgres\" and a type of fixed width other than interval.") :
+					 errdetail("The elements before it end at position %d.", expected)));
+		element = column->element;
+		begin = column->position;
+		end = begin + width;
+	}
+}
+
+void
+htable_complete_packed_cells(HtableMapping *mapping)
+{
+	List	   *firsts = NIL;
+	ListCell   *lc;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || column->element == 0)
+			continue;
+		column->packed_with = column->attnum;
+		foreach(lc, firsts)
+		{
+			const HtableColumn *first = lfirst(lc);
+
+			if (rc_bytes_equal(first->qualifier, column->qualifier) && rc_bytes_equal(first->family, column->family))
+				column->packed_with = first->attnum;
+		}
+		if (!htable_column_repeats_cell(column))
+			firsts = lappend(firsts, column);
+		mapping->is_packed |= htable_column_is_packed(column);
+	}
+	foreach(lc, firsts)
+		check_positions(mapping, htable_positioned_columns(mapping, lfirst(lc)));
+}
+
+const Bitmapset *
+htable_with_columns_of_same_cells(const HtableMapping *mapping, const Bitmapset *attnos)
+{
+	Bitmapset  *cells = NULL;
+	Bitmapset  *all;
+
+	for (int attnum = 0; (attnum = bms_next_member(attnos, attnum)) > 0 && attnum <= mapping->natts;)
+	{
+		if (mapping->columns[attnum - 1] != NULL && mapping->columns[attnum - 1]->element > 0)
+			cells = bms_add_member(cells, mapping->columns[attnum - 1]->packed_with);
+	}
+	if (cells == NULL)
+		return attnos;
+	all = bms_copy(attnos);
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && bms_is_member(mapping->columns[i]->packed_with, cells))
+			all = bms_add_member(all, i + 1);
+	}
+	return all;
+}
+
+bool
+htable_take_value_of_column(const HtableColumn *column, rc_bytes *value)
+{
+	rc_phoenix_row cell;
+
+	if (column->element == 0 || value->data == NULL)
+		return true;
+	if (!rc_phoenix_row_open(&cell, *value))
+		return false;
+	*value = rc_phoenix_row_get(&cell, column->element, &(bool) {0});
+	return true;
+}

@@ -1,0 +1,196 @@
+/*
+ * packed_encoder.c
+ *		Encodes the cells that hold several columns (table/packed_cell.c).
+ *
+ * Such a cell is always written whole.  The elements that a statement does not write are taken from the cell as it was
+ * read.
+ */
+#include "modify.h"
+
+void
+htable_packed_cell_add(const HtableMapping *mapping, List **cells, HtableColumn *column)
+{
+	HtablePackedCell *cell = NULL;
+	ListCell   *lc;
+
+	foreach(lc, *cells)
+	{
+		if (((HtablePackedCell *) lfirst(lc))->first->packed_with == column->packed_with)
+			cell = lfirst(lc);
+	}
+	if (cell == NULL)
+	{
+		cell = palloc0_object(HtablePackedCell);
+		cell->first = column;
+		cell->positioned = htable_positioned_columns(mapping, column);
+		cell->elements = cell->positioned != NIL ? ((HtableColumn *) llast(cell->positioned))->element : 0;
+		*cells = lappend(*cells, cell);
+	}
+	cell->columns = lappend(cell->columns, column);
+	cell->written = bms_add_member(cell->written, column->element);
+	cell->elements = Max(cell->elements, column->element);
+}
+
+/* Opens the cell that was read, if any, and returns the number of elements to write. */
+static int
+open_stored_cell(const HtableMapping *mapping, const HtablePackedCell *cell, rc_bytes key, const rc_cell *stored,
+				 rc_phoenix_row *old)
+{
+	if (stored != NULL && !rc_phoenix_row_open(old, stored->value))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_BINARY_REPRESENTATION),
+				 errmsg("row of foreign table \"%s\" cannot be updated", mapping->relname),
+				 errdetail("Key %s: cell \"%s:%s\" does not have Phoenix's format for several columns.",
+						   htable_key_show(mapping, key),
+						   htable_show_bytes((const char *) stored->family.data, stored->family.len),
+						   htable_show_bytes((const char *) stored->qualifier.data, stored->qualifier.len))));
+	return stored != NULL ? Max(cell->elements, (int) rc_phoenix_row_last(old)) : cell->elements;
+}
+
+/* Sets the elements of the written columns that are not NULL.  `old` is the stored cell, or NULL. */
+static void
+encode_columns(const HtableMapping *mapping, const HtablePackedCell *cell, TupleTableSlot *slot,
+			   const rc_phoenix_row *old, rc_bytes *elements)
+{
+	StringInfoData all;
+	ListCell   *lc;
+
+	initStringInfo(&all);
+	/* The buffer may move, so the data are offsets at first.  None is 0, which means an absent element. */
+	appendStringInfoChar(&all, RC_PHOENIX_ROW_FIRST_BYTE);
+	foreach(lc, cell->columns)
+	{
+		HtableColumn *column = lfirst(lc);
+		rc_bytes   *element = &elements[column->element - 1];
+		Datum		value = slot->tts_values[column->attnum - 1];
+		int			begin = all.len;
+		rc_bytes	before = {0};
+
+		if (slot->tts_isnull[column->attnum - 1])
+			continue;
+		if (element->data != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("two columns are element %d of one cell", column->element),
+					 errdetail("One of them is \"%s\".", column->name)));
+		if (old != NULL)
+			before = rc_phoenix_row_get(old, column->element, &(bool) {0});
+		if (before.data == NULL || !htable_codec_keep(column->codec, before, value, &all))
+			column->codec->encode(column->codec, value, &all);
+		if (all.len > begin || htable_empty_value_is_stored(mapping, column))
+			*element = (rc_bytes) {(const uint8_t *) (uintptr_t) begin, all.len - begin};
+	}
+	for (int i = 0; i < cell->elements; i++)
+	{
+		if (elements[i].data != NULL)
+			elements[i].data = (const uint8_t *) all.data + (uintptr_t) elements[i].data;
+	}
+}
+
+/* Another foreign table may declare positions after an absent element, so its padding is kept, too. */
+static void
+keep_unwritten_elements(const HtablePackedCell *cell, const rc_phoenix_row *old, int n, rc_bytes *elements)
+{
+	for (int i = 1; i <= n; i++)
+	{
+		bool		present;
+
+		if (bms_is_member(i, cell->written))
+			continue;
+		elements[i - 1] = rc_phoenix_row_get(old, i, &present);
+		if (!present && htable_column_is_packed(cell->first))
+			elements[i - 1].len = rc_phoenix_row_offset(old, i + 1) - rc_phoenix_row_offset(old, i);
+	}
+}
+
+/* Pads absent elements so that each column with a position begins there, and the cell covers its width. */
+static void
+pad_to_positions(const HtableMapping *mapping, const HtablePackedCell *cell, rc_bytes *elements)
+{
+	size_t		offset = 1;
+	int			i = 0;
+	ListCell   *lc;
+
+	foreach(lc, cell->positioned)
+	{
+		const HtableColumn *column = lfirst(lc);
+
+		while (i < column->element - 1)
+			offset += elements[i++].len;
+		if (offset < column->position && i > 0 && elements[i - 1].data == NULL)
+		{
+			elements[i - 1].len += column->position - offset;
+			offset = column->position;
+		}
+		if (offset != column->position)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("column \"%s\" of foreign table \"%s\" cannot be written at its position %d",
+							column->name, mapping->relname, column->position),
+					 errdetail("The elements before it end at position %zu.", offset),
+					 errhint("Give the columns of fixed width the first elements, and each of them a position.")));
+		if (elements[i].data == NULL)
+			elements[i].len = Max(elements[i].len, column->codec->width);
+	}
+}
+
+/* Returns the palloc'd bytes of a cell, given its written elements.  `old` is the stored cell, or NULL. */
+static rc_bytes
+join_elements(const HtableMapping *mapping, const HtablePackedCell *cell, const rc_phoenix_row *old, int n,
+			  rc_bytes *elements)
+{
+	rc_bytes	bytes;
+	rc_status	status;
+
+	if (old != NULL)
+		keep_unwritten_elements(cell, old, n, elements);
+	pad_to_positions(mapping, cell, elements);
+	status = rc_phoenix_row_write(&htable_codec_host, elements, n, &bytes);
+	htable_codec_check_memory(status);
+	if (status != RC_OK)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("the columns of a family are too large for one cell")));
+	return bytes;
+}
+
+rc_bytes
+htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *cell, TupleTableSlot *slot,
+						  const HtableStoredRow *stored)
+{
+	const rc_cell *before = stored != NULL ?
+		htable_rowstore_cell(stored, cell->first->family, cell->first->qualifier) : NULL;
+	rc_phoenix_row old;
+	int			n = open_stored_cell(mapping, cell, before != NULL ? stored->key : (rc_bytes) {0}, before, &old);
+	rc_bytes   *elements = palloc0_array(rc_bytes, n);
+
+	encode_columns(mapping, cell, slot, before != NULL ? &old : NULL, elements);
+	return join_elements(mapping, cell, before != NULL ? &old : NULL, n, elements);
+}
+
+rc_bytes
+htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *first, const HtableRow *row,
+							rc_bytes proposed, const rc_cell *stored)
+{
+	HtablePackedCell cell = {first,.positioned = htable_positioned_columns(mapping, first)};
+	rc_phoenix_row new;
+	rc_phoenix_row old;
+	rc_bytes   *elements;
+	int			n;
+
+	if (!rc_phoenix_row_open(&new, proposed))
+		elog(ERROR, "a packed cell of foreign table \"%s\" was encoded wrongly", mapping->relname);
+	cell.elements = (int) rc_phoenix_row_last(&new);
+	n = open_stored_cell(mapping, &cell, row->key, stored, &old);
+	elements = palloc0_array(rc_bytes, n);
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || column->packed_with != first->packed_with || bms_is_member(i + 1, row->kept_elements))
+			continue;
+		cell.written = bms_add_member(cell.written, column->element);
+		elements[column->element - 1] = rc_phoenix_row_get(&new, column->element, &(bool) {0});
+	}
+	return join_elements(mapping, &cell, &old, n, elements);
+}
