@@ -109,6 +109,13 @@ extern rc_status rc_ordered_numeric_to_text(const rc_host *host, rc_bytes in, ch
 extern rc_status rc_ordered_numeric_from_text(const rc_host *host, const char *text,
 											  size_t max_digits, rc_bytes *out);
 
+/*
+ * Decodes a numeric times 10 ^ scale, without a text in between.  Returns false if the bytes are malformed, if the
+ * product is no integer, or if it may have more than RC_ORDERED_SCALED_DIGITS digits.
+ */
+#define RC_ORDERED_SCALED_DIGITS	15
+extern bool rc_ordered_numeric_to_scaled(rc_bytes in, int scale, int64_t *scaled);
+
 /* Maximum nesting of JSON values.  Deeper ones could exhaust the stack, here or in the host's parser. */
 #define RC_JSON_MAX_DEPTH	1000
 /* Maximum number of members or items of the outermost JSON value.  Each takes 32 bytes, however short it is. */

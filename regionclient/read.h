@@ -159,6 +159,7 @@ typedef struct rc_read
 	 */
 	size_t		scan_window;
 	size_t		fetch_bytes;	/* target size of a response, if below the client's setting; 0: that setting */
+	size_t		fetch_factor;	/* multiplies that setting, if it applies; 0 means 1 */
 	int			scan_concurrency;
 	bool		whole;			/* all rows will be consumed, so do not start with small batches */
 	bool		may_stop_early; /* for rc_probes: any row may be the last one consumed, so do not read ahead */

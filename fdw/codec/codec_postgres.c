@@ -15,6 +15,7 @@
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
+#include "utils/numeric.h"
 #include "utils/timestamp.h"
 
 /* Bytes of a stored interval's sortable prefix: its total length, as days and microseconds. */
@@ -147,17 +148,41 @@ pad_numeric_text_to_scale(char *text, int scale)
 	return psprintf("%s%s%0*d", text, zeros == scale ? "." : "", zeros, 0);
 }
 
+/* Decodes a cell without text in between.  Returns false unless it has a short number that fits the type as it is. */
+static bool
+decode_short_numeric(const HtableCodecState *state, rc_bytes number, int scale, Datum *value)
+{
+	int32		typmod = state->base_typmod;
+	int64_t		scaled;
+	int64		limit = 1;
+
+	if (!rc_ordered_numeric_to_scaled(number, scale, &scaled) || scale > RC_ORDERED_SCALED_DIGITS)
+		return false;
+	for (int i = 0; typmod >= 0 && i < Min((typmod - VARHDRSZ) >> 16, RC_ORDERED_SCALED_DIGITS); i++)
+		limit *= 10;
+	if (typmod >= 0 && (scale != htable_numeric_scale(typmod) || scaled >= limit || scaled <= -limit))
+		return false;
+	*value = NumericGetDatum(int64_div_fast_to_numeric(scaled, scale));
+	return true;
+}
+
 static bool
 decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
 	Size		scale_bytes = state->in_key ? 0 : NUMERIC_SCALE_SUFFIX_BYTES;
+	rc_bytes	number = {(const uint8_t *) data, len - scale_bytes};
+	int			scale = 0;
 	char	   *text = NULL;
-	rc_status	status = RC_INVALID;
+	rc_status	status;
 
-	if (len > scale_bytes)
-		status = rc_ordered_numeric_to_text(&htable_codec_host,
-											(rc_bytes) {(const uint8_t *) data, len - scale_bytes}, &text);
+	if (len <= scale_bytes)
+		return htable_postgres_report_malformed(codec, data, len, bad);
+	if (!state->in_key)
+		scale = (uint8_t) data[len - 2] << BITS_PER_BYTE | (uint8_t) data[len - 1];
+	if (!state->in_key && decode_short_numeric(state, number, scale, value))
+		return true;
+	status = rc_ordered_numeric_to_text(&htable_codec_host, number, &text);
 	htable_codec_check_memory(status);
 	if (status != RC_OK)
 		return htable_postgres_report_malformed(codec, data, len, bad);
@@ -165,7 +190,7 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
 								"value %s has more digits than the column's type", text);
 	if (!state->in_key)
-		text = pad_numeric_text_to_scale(text, (uint8_t) data[len - 2] << BITS_PER_BYTE | (uint8_t) data[len - 1]);
+		text = pad_numeric_text_to_scale(text, scale);
 	return text != NULL ? htable_input(state, text, value, bad) :
 		htable_postgres_report_malformed(codec, data, len, bad);
 }

@@ -345,7 +345,7 @@ static const HtableOption rows[] = {
 		"The maximum size of a response, row or cell, and of a record in a file.",
 	.min = MIN_RESPONSE, .max = MAX_RESPONSE},
 	{ForeignServerRelationId, "fetch_bytes", HTABLE_OPTION_SIZE, "2MB", IN_SERVER(fetch_bytes),
-		"The response size that a scan requests, up to max_response_size. A scan of many region servers may request less.",
+		"The response size that a scan requests, up to max_response_size. A scan of many region servers may request less. A scan of few columns of a packed table triples it, and scan_window.",
 	.min = MIN_FETCH, .max = MAX_RESPONSE},
 	{ForeignServerRelationId, "scan_window", HTABLE_OPTION_SIZE, "8MB", INHERITED(scan_window),
 		"The memory for rows that a scan reads ahead from several regions. Below fetch_bytes, regions are read sequentially.",

@@ -87,7 +87,8 @@ function_ignores_search_path(HeapTuple tuple, GenerationExprContext *context)
 	if (body == NULL || !IsA(body, Query) || list_member_oid(context->callers, function->oid))
 		return false;
 	context->callers = lappend_oid(context->callers, function->oid);
-	is_computable = !expr_is_not_computable_walker((Node *) linitial_node(TargetEntry, body->targetList)->expr, context);
+	is_computable = !expr_is_not_computable_walker((Node *) linitial_node(TargetEntry, body->targetList)->expr,
+												   context);
 	context->callers = list_delete_last(context->callers);
 	return is_computable;
 }

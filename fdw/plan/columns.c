@@ -363,11 +363,11 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 				nwanted += column->nkeys;
 			unwanted_bytes += MAX_WASTED_BYTES_FOR_FAMILY_READ + 1;
 		}
-		if (column == NULL || column->kind != HTABLE_COLUMN_CELL || htable_column_repeats_cell(column))
+		if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
 			continue;
-		if (bms_is_member(column->attnum, sent))
+		if (bms_is_member(column->attnum, wanted))
 			nwanted++;
-		else
+		else if (!bms_is_member(column->attnum, sent) && !htable_column_repeats_cell(column))
 		{
 			nunwanted++;
 			unwanted_bytes += htable_cost_cell_bytes(mapping, column);

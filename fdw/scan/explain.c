@@ -28,8 +28,11 @@ listed_columns(const HtableScan *scan, HtableMarkerRule rule, AttrNumber marker_
 	{
 		HtableColumn *column = scan->desc.decoder->wanted[i].column;
 
-		htable_append_column(&out, column->family, column->qualifier);
-		has_marker = has_marker || column->attnum == marker_attno;
+		if (column->element == 0 || i == 0 || !scan->desc.decoder->wanted[i - 1].is_shared)
+			htable_append_column(&out, column->family, column->qualifier);
+		has_marker = has_marker || column->attnum == marker_attno ||
+			(column->element > 0 && marker_attno > 0 &&
+			 column->packed_with == htable_mapping_column(mapping, marker_attno)->packed_with);
 	}
 	for (int i = 0; i < scan->desc.decoder->nmaps; i++)
 	{

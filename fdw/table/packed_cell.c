@@ -64,7 +64,7 @@ check_positions(const HtableMapping *mapping, const List *columns)
 					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the position %d",
 							column->name, mapping->relname, column->position),
 					 width == 0 ?
-					 errdetail("A position needs encoding \"postgres\" and a type of fixed width other than interval.") :
+					 errdetail("It needs encoding \"postgres\" and a type of fixed width other than interval.") :
 					 errdetail("The elements before it end at position %d.", expected)));
 		element = column->element;
 		begin = column->position;

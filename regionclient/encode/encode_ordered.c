@@ -523,6 +523,34 @@ rc_ordered_numeric_to_text(const rc_host *host, rc_bytes in, char **text)
 	return rc_centesimal_to_text(host, &n, text);
 }
 
+bool
+rc_ordered_numeric_to_scaled(rc_bytes in, int scale, int64_t *scaled)
+{
+	rc_centesimal n;
+	int64_t		zeros;
+
+	*scaled = 0;
+	if (in.len == 1 && in.data[0] == ZERO)
+		return true;
+	if (!parse_numeric(in, &n) || 2 * n.exponent + scale > RC_ORDERED_SCALED_DIGITS)
+		return false;
+	/* The last pair of digits may end in a zero that the scale leaves out. */
+	zeros = 2 * (n.exponent - (int64_t) n.digits.len) + scale;
+	if (zeros < -1)
+		return false;
+	for (size_t i = 0; i < n.digits.len; i++)
+		*scaled = *scaled * 100 + rc_centesimal_digit(&n, i);
+	if (zeros < 0 && *scaled % 10 != 0)
+		return false;
+	if (zeros < 0)
+		*scaled /= 10;
+	for (; zeros > 0; zeros--)
+		*scaled *= 10;
+	if (n.negative)
+		*scaled = -*scaled;
+	return true;
+}
+
 /* out has room for a header, a varuint and a byte for each two digits begun. */
 static size_t
 write_ordered(const rc_decimal *d, uint8_t *out)

@@ -57,11 +57,15 @@ writer_finish(writer *w, uint8_t version, rc_status status, rc_bytes *out)
 	rc_buf	   *buf = &w->values;
 	size_t		n = w->offsets.len / 4;
 	uint32_t	position = (uint32_t) buf->len;
-	int32_t		last = n > 0 && !w->offsets.failed ?
-		(int32_t) rc_load_u32(w->offsets.data + 4 * (n - 1)) : 0;
 	int32_t		bias = version == VERSION_ARRAY ? ARRAY_BIAS : 0;
-	bool		wide = last - bias > INT16_MAX || last < -INT16_MAX;
+	bool		wide = false;
 
+	for (size_t i = 0; i < n && !w->offsets.failed; i++)
+	{
+		int32_t		offset = (int32_t) rc_load_u32(w->offsets.data + 4 * i);
+
+		wide |= offset - bias > INT16_MAX || offset < INT16_MIN;
+	}
 	if (status == RC_OK && buf->len > INT32_MAX)
 		status = RC_TOO_LARGE;
 	for (size_t i = 0; i < n && status == RC_OK && !w->offsets.failed; i++)
@@ -193,7 +197,7 @@ rc_phoenix_row_write(const rc_host *host, const rc_bytes *elements, size_t n, rc
 /* ---- reading ---- */
 
 /* As it is stored: negative for an absent element of a row. */
-static int64_t
+static inline int64_t
 signed_offset(const rc_phoenix_elements *e, size_t i)
 {
 	if (e->wide)
@@ -202,7 +206,7 @@ signed_offset(const rc_phoenix_elements *e, size_t i)
 		(e->version == VERSION_ARRAY ? ARRAY_BIAS : 0);
 }
 
-static size_t
+static inline size_t
 offset_of(const rc_phoenix_elements *e, size_t i)
 {
 	int64_t		offset = i < e->n ? signed_offset(e, i) : (int64_t) e->end;
@@ -210,12 +214,30 @@ offset_of(const rc_phoenix_elements *e, size_t i)
 	return (size_t) (offset < 0 ? -offset : offset);
 }
 
+/* This runs for each packed row.  The copy of the struct can stay in registers. */
+static inline bool
+offsets_ascend(const rc_phoenix_elements e)
+{
+	int64_t		before = 0;
+	bool		ascend = true;
+
+	for (size_t i = 0; i < e.n; i++)
+	{
+		int64_t		offset = signed_offset(&e, i);
+
+		if (e.version != VERSION_ARRAY && offset < 0)
+			offset = -offset;
+		ascend &= offset >= before;
+		before = offset;
+	}
+	return ascend && before <= (int64_t) e.end;
+}
+
 /* Finds the parts.  Every place lies in the data and none before the one in front of it. */
 static bool
 open_elements(rc_phoenix_elements *e, rc_bytes in)
 {
 	int64_t		n;
-	size_t		before = 0;
 
 	if (in.len < TAIL)
 		return false;
@@ -234,16 +256,7 @@ open_elements(rc_phoenix_elements *e, rc_bytes in)
 			return false;
 		e->end -= SEPARATORS;
 	}
-	for (size_t i = 0; i < e->n; i++)
-	{
-		size_t		offset = offset_of(e, i);
-
-		if (offset < before || offset > e->end ||
-			(e->version == VERSION_ARRAY && signed_offset(e, i) < 0))
-			return false;
-		before = offset;
-	}
-	return true;
+	return offsets_ascend(*e);
 }
 
 /* NULLs at the end have no bytes; others point to the run that they are in. */

@@ -354,6 +354,8 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	spec->fetch_bytes = client->config.fetch_bytes;
 	if (read->fetch_bytes > 0 && read->fetch_bytes < spec->fetch_bytes)
 		spec->fetch_bytes = read->fetch_bytes;
+	else if (read->fetch_factor > 1)
+		spec->fetch_bytes = rc_min(spec->fetch_bytes * read->fetch_factor, client->config.max_response_size);
 	spec->salt_buckets = read->salt_buckets;
 	spec->as_listed = read->as_listed;
 	spec->accept = read->accept;

@@ -252,6 +252,9 @@ test_wide_rows(void)
 		release(out);
 	}
 	ok(good, "places beyond 32767 take 4 bytes each");
+	good = rc_phoenix_row_write(&test_host, (rc_bytes[]) {elements[0], {text, 0}, {NULL, 0}}, 3, &out) == RC_OK;
+	ok(good && row_reads(out, (rc_bytes[]) {elements[0], {text, 0}, {NULL, 0}}, 3), "... also those of empty elements");
+	release(out);
 	free(text);
 }
 

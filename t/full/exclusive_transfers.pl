@@ -11,6 +11,7 @@
 #	HTABLE_TEST_CRASHES		restarts of PostgreSQL on a quiet cluster, three in four by a crash (68)
 #	HTABLE_TEST_FAILOVERS	promotions of a synchronous standby (10)
 #	TRANSFERS_EVENTS		events of the cluster without crashes, and as many with them (4)
+#	HTABLE_TEST_LAYOUT		"packed" packs the accounts and bookings
 #	HTABLE_TEST_UNATTENDED	failures of the last part (30)
 use strict;
 use warnings;
@@ -46,6 +47,9 @@ $pg->run('CREATE SEQUENCE ids', 'CREATE TABLE receipt (id serial PRIMARY KEY, k 
 for ((map { [ $_, "$key, balance bigint NOT NULL" ] } @accounts, 'large'),
 	[ booking => "$key DEFAULT reverse(nextval('ids')::text), source text, target text, amount int NOT NULL" ])
 {
+	my $element = 0;
+	$_->[1] =~ s/, \w+ \w+\K/" OPTIONS (column '_', encoding 'postgres', element '" . ++$element . q{')}/ge
+		if ($ENV{HTABLE_TEST_LAYOUT} // '') eq 'packed';
 	$pg->run("CREATE FOREIGN TABLE $_->[0] ($_->[1]) SERVER hbase OPTIONS (table_name '" . $t->table($_->[0])
 		. "', family 'cf', exclusive 'true')");
 }

@@ -1,7 +1,8 @@
 # index_twins.pl - random transactions with indexes, savepoints and DDL give the rows and SQLSTATEs of a local table.
 #
 # A foreign table of a second server has the same rows.  It may write them only while there is no index.
-# In one layout the statements go through a parent of htable_add_parent.
+# In one layout the statements go through a parent of htable_add_parent.  The last one has packed rows, and so have all
+# with HTABLE_TEST_LAYOUT=packed.
 # No statement's outcome depends on the order of its rows, since HBase's indexes are checked when a statement ends.
 use strict;
 use warnings;
@@ -9,7 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableDeclarations qw(create_foreign create_twin store_randomly);
+use HTableDeclarations qw(create_foreign create_twin pack_cells store_randomly);
 use HTableTest qw(how_many);
 use HTableUtils qw(chance outcome pick plan_of);
 use List::Util qw(shuffle);
@@ -176,7 +177,7 @@ sub transaction
 $_->do('SET client_min_messages = warning') for $local, $foreign;
 $local->do('CREATE SCHEMA twin; CREATE SCHEMA twin_away; CREATE SCHEMA public_away; SET search_path = twin');
 $t->make_server($foreign, 'second', HTableTest::other_address());
-for my $layout ('plain', 'salted', 'parent')
+for my $layout ('plain', 'salted', 'parent', 'packed')
 {
 	my $name = $t->table($layout);
 	my $salt = $layout eq 'salted';
@@ -188,6 +189,7 @@ for my $layout ('plain', 'salted', 'parent')
 	my $options = $declaration->{options};
 	delete @$options{qw(salt_buckets key_prefix)} unless $salt;
 	@$options{qw(row_marker exclusive write_mode)} = ("$declaration->{columns}[1]{family}:_", 'on', 'transaction');
+	pack_cells($declaration, 'n') if grep { $_ eq 'packed' } $layout, $ENV{HTABLE_TEST_LAYOUT} // ();
 	$t->htool("drop\t$name");
 	$local->do(create_twin($declaration, 't'));
 	$foreign->do($_) for qq{SELECT htable_create_table('hbase', '$name', '["a", "b", "c"]')},

@@ -19,7 +19,7 @@ use HTableUtils qw(chance pick);
 use List::Util qw(shuffle);
 
 our @EXPORT_OK = qw(locale_of_seed
-	random_declaration store_randomly store_key_part store_cell random_cell values_of literal_of
+	random_declaration pack_cells store_randomly store_key_part store_cell random_cell values_of literal_of
 	column_definition create_foreign create_parent create_twin restrict_to_release);
 
 # The type "small" needs this statement.
@@ -302,6 +302,37 @@ sub random_declaration
 		$options->{key} = join ', ', map { $_->{name} } @{ $declaration->{key} };
 	}
 	return $declaration;
+}
+
+my %widths = (bool => 1, int2 => 2, int4 => 4, small => 4, date => 4, int8 => 8, float8 => 8, timestamptz => 8,
+	uuid => 16);
+
+# Packs the cells of a declaration in shape "row" into one cell of each family, which is the row marker if it can be.
+# Two of three columns get encoding "postgres", and a position if their width is fixed.  It draws no random number, so
+# a seed gives the same tables in both layouts.  Returns the number of packed columns.
+sub pack_cells
+{
+	my ($declaration, @except) = @_;
+	my %is_excepted = map { $_ => 1 } @except, qw(bytes record);
+	my @cells = grep { !$is_excepted{ $_->{name} } && $_->{type} ne 'map' && ($_->{options}{column} // '') =~ /^\w:/ }
+		grep { $_->{options} } $declaration->{shape} eq 'row' ? @{ $declaration->{columns} } : ();
+	# The time of a row needs a marker that each UPDATE writes.
+	my $is_timed = $declaration->{options}{row_ttl} || grep { $_->{is_clock} } @{ $declaration->{columns} };
+	my $qualifier = $is_timed ? 'packed' : '_';
+	my (%elements, %ends);
+	$cells[$_]{options} = { column => $cells[$_]{options}{column}, encoding => 'postgres' }
+		for grep { $_ % 3 < 2 } keys @cells;
+	my %width = map { $_ => $_->{options}{encoding} eq 'postgres' ? $widths{ $_->{type} } : undef } @cells;
+	for my $column ((grep { $width{$_} } @cells), grep { !$width{$_} } @cells)
+	{
+		my $options = $column->{options};
+		$options->{column} =~ s/:.*/:$qualifier/;
+		$options->{element} = ++$elements{ $options->{column} };
+		next if !$width{$column};
+		$options->{position} = $ends{ $options->{column} } // 1;
+		$ends{ $options->{column} } = $options->{position} + $width{$column};
+	}
+	return scalar @cells;
 }
 
 # ---- DDL ----

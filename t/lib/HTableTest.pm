@@ -10,6 +10,7 @@
 #	$t->table($name)			an HBase table name of this file; dropped at its end
 #
 # With HTABLE_TEST_EXCLUSIVE, each foreign table that the test declares gets the option "exclusive".
+# HTABLE_TEST_LAYOUT is the option "move_layout" of its servers.
 #
 # Values are Perl byte strings everywhere; escape() makes them arguments of HTool.
 package HTableTest;

@@ -70,7 +70,8 @@ $t->htool("create\t$table\tcf,VERSIONS=5;attr", put($table, 'p1', 'cf', 'name', 
 $t->make_server($db, 'complete', znode_parent => '/hbase', hosts => 'one=127.0.0.1,two=::1', connect_timeout => '5s', rpc_timeout => '30s',
 	operation_timeout => '1min', max_response_size => '64MB', fetch_bytes => '1MB', keep_connections => 'off', full_scan => 'warn',
 	scan_window => '4MB', scan_concurrency => 2, past_reads => 'warn', delete_timestamp => 'cell', use_remote_estimate => 'off', analyze_size => '16MB', async_capable => 'off',
-	updatable => 'on', truncatable => 'off', weak_write_check => 'on', bulk_storage => 'files', bulk_url => 'file:///no/folder', bulk_skips_peers => 'on', batch_size => 500);
+	updatable => 'on', truncatable => 'off', weak_write_check => 'on', bulk_storage => 'files', bulk_url => 'file:///no/folder', bulk_skips_peers => 'on', batch_size => 500,
+	move_layout => 'packed', compression => 'GZ');
 $db->do("ALTER USER MAPPING FOR CURRENT_USER SERVER complete OPTIONS (ADD user 'it''s me')");
 $db->do(<<"SQL");
 CREATE FOREIGN TABLE "People of ""HBase""" (
@@ -110,7 +111,8 @@ CREATE FOREIGN TABLE all_cells (k bytea OPTIONS (column ':key'), f text OPTIONS 
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', shape 'cells', raw 'on')
 SQL
 $db->do(<<"SQL");
-CREATE FOREIGN TABLE of_phoenix (k int OPTIONS (column ':key'), n int8 OPTIONS (column 'cf:1', element '1', phoenix_type 'UNSIGNED_LONG'))
+CREATE FOREIGN TABLE of_phoenix (k int OPTIONS (column ':key'), n int8 OPTIONS (column 'cf:1', element '1', phoenix_type 'UNSIGNED_LONG'),
+	packed int OPTIONS (column 'cf:_', element '1', position '1', encoding 'postgres'))
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', encoding 'phoenix', salt_buckets '4')
 SQL
 $db->do("CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file:///no/folder')");

@@ -1,5 +1,5 @@
 # key_costs.pl - with a foreign key on either side, a statement takes at most twice the RPCs plus ten, and twice the
-# bytes.
+# bytes.  On a packed table it takes no more RPCs than on one of cells.
 #
 # The statements are the forms of write/footprints.txt that a table with keys can have, on 1000 rows with large values.
 # Their COMMIT counts too.  The other table of each key is local, so all RPCs concern the measured table.
@@ -21,15 +21,16 @@ use constant {
 
 my $t = HTableTest->begin('key_costs');
 my $db = $t->connect;
-my @tables = qw(plain referring referenced);
+my @tables = qw(plain referring referenced packed);
 my $all = 'FROM generate_series(1, ' . ROWS . ') g';
 $db->do('CREATE TABLE feed (id int PRIMARY KEY); INSERT INTO feed VALUES (1), (2)');
 for my $table (@tables)
 {
+	$t->make_server($db, $table, move_layout => $table eq 'packed' ? 'packed' : 'cells');
 	$db->do("CREATE TABLE $table (k int PRIMARY KEY, v text, w text, n bigint, feed int, body text);"
 		. " INSERT INTO $table SELECT g, 'v', 'w', 1, 1, repeat(md5(g::text), 125) $all; ANALYZE $table;"
-		. " SELECT htable_move('$table', 'hbase', '" . $t->table("$table$$") . "');"
-		. " ALTER FOREIGN TABLE $table OPTIONS (exclusive 'true')");
+		. " SELECT htable_move('$table', '$table', '" . $t->table("$table$$") . q{')});
+	$db->do("ALTER FOREIGN TABLE $table OPTIONS (exclusive 'true')") if $table ne 'packed';
 }
 $db->do('ALTER TABLE referring ADD FOREIGN KEY (feed) REFERENCES feed;'
 	. ' CREATE TABLE link (k int REFERENCES referenced ON DELETE CASCADE ON UPDATE CASCADE)');
@@ -51,6 +52,8 @@ my @forms = (
 	[ 'blind DO UPDATE', "INSERT INTO $columns SELECT g + 500, '1', 2 $all $set v = excluded.v, feed = excluded.feed",
 		$remove ],
 	[ 'blind DO UPDATE with NULL', "INSERT INTO @ (k, w) SELECT g, NULL $all $set w = excluded.w" ],
+	[ 'blind DO UPDATE of all small columns', "INSERT INTO @ SELECT g, 'v', 'w', 1, 1 $all $set v = excluded.v,"
+		. ' w = excluded.w, n = excluded.n, feed = excluded.feed' ],
 	[ 'DO UPDATE that reads', "INSERT INTO $columns SELECT g + 500, '1', 1 $all $set v = left(@.v || excluded.v, 3)",
 		$remove ],
 	[ 'UPDATE by scan', "UPDATE @ SET v = left(v || '1', 3) WHERE $old" ],
@@ -83,7 +86,13 @@ my @forms = (
 # The forms that may receive more, with the permitted multiple of the bytes without a key.
 my %bytes_factor = (
 	# The key checks a reference only if it changes, so the upsert must read the rows.
-	'blind DO UPDATE, referring' => 3,
+	'blind DO UPDATE, referring' => 3, 'blind DO UPDATE of all small columns, referring' => 3.5,
+);
+
+# The forms that may take more RPCs on a packed table, with their number.
+my %more_packed_rpcs = (
+	# The cell is written whole, so an upsert of some columns must read the others.
+	'blind DO UPDATE' => 4, 'blind DO UPDATE with NULL' => 4,
 );
 
 # Returns the RPCs and the received bytes.
@@ -112,6 +121,13 @@ for my $form (@forms)
 		{
 			@plain = ($rpcs, $bytes);
 			note "$name without a key: $rpcs RPCs, $bytes bytes";
+			next;
+		}
+		if ($table eq 'packed')
+		{
+			# A statement of many rows may be the one that renews a cached answer of the master.
+			cmp_ok($rpcs, '<=', $plain[0] + ($plain[0] > 4) + ($more_packed_rpcs{$name} // 0),
+				"$name takes no more RPCs if packed");
 			next;
 		}
 		my $most_bytes = ($bytes_factor{"$name, $table"} // 2) * $plain[1] + MORE_BYTES;

@@ -264,7 +264,8 @@ for ([ 'entry', "$cascade; TRUNCATE feed; SELECT count(*) FROM feed", 0 ],
 	my $partial = DBI->connect("dbi:Pg:dbname=$copy", '', '', { RaiseError => 1, PrintError => 0 });
 	is(tried($sql, $partial), $result, "a dump without the referring table \"$without\" leaves no key");
 	my $drop = $partial->selectrow_array(q{SELECT format('DROP TRIGGER %I ON %s', tgname, tgrelid::regclass)
-		FROM pg_trigger WHERE tgname ~ '_to$' AND replace(tgname, '_to', '_from') NOT IN (SELECT tgname FROM pg_trigger)});
+		FROM pg_trigger WHERE tgname ~ '_to$'
+		AND replace(tgname, '_to', '_from') NOT IN (SELECT tgname FROM pg_trigger)});
 	is(state_of($partial, $drop), '', '... and its remaining triggers can be dropped');
 	$partial->disconnect;
 }

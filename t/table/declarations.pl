@@ -5,20 +5,21 @@
 #	HTABLE_TEST_SEED			decides the database's collation, the declarations and statements
 #	HTABLE_TEST_DECLARATIONS	how many declarations
 #	HTABLE_TEST_FIRST			the number of the first
+#	HTABLE_TEST_LAYOUT			"packed" packs all tables that can be, and not only every fourth
 use strict;
 use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableDeclarations qw(locale_of_seed random_declaration);
+use HTableDeclarations qw(locale_of_seed pack_cells random_declaration);
 use HTableLargeTables qw(enlarge);
 use HTableTest qw(how_many);
 use HTableTwinRun qw(prepare_database open_sessions foreign_session is_stamped families_of create_hbase_table
 	try_declaration clean_up statements_run features_seen);
 use Test::More;
 
-use constant { STATEMENTS => 24, DECLARATIONS_PER_HBASE_TABLE => 60, MAX_FAILURES => 5 };
+use constant { STATEMENTS => 24, DECLARATIONS_PER_HBASE_TABLE => 60, MAX_FAILURES => 5, PACKED_EVERY => 4 };
 
 # Few tables are large, and they have a part of their full size, since each write is followed by a comparison.
 # With the default seed, they have all shapes and traits.
@@ -57,6 +58,8 @@ for my $number ($first .. $first + $declarations - 1)
 	srand $seed * 100_003 + $number;
 	my $d = random_declaration(foreign_session()->{pg_server_version} >= 180_000);
 	enlarge($d, LARGE_SCALE) if $number % LARGE_EVERY == 2;
+	push @{ $d->{traits} }, 'packed'
+		if ($number % PACKED_EVERY == 0 || ($ENV{HTABLE_TEST_LAYOUT} // '') eq 'packed') && pack_cells($d);
 	@$d{qw(hbase_table clock)} = (empty_hbase_table($d), 1_000_000 * $number);
 	unless (eval { try_declaration($d, STATEMENTS); 1 })
 	{
@@ -74,6 +77,6 @@ note explain \%seen;
 my $is_representative = $declarations >= ($seed == 1 && $first == 1 ? 60 : 500);
 cmp_ok($seen{$_} // 0, '>', 0, "the run has met: $_") for !$is_representative ? () :
 	(map({"shape $_"} qw(row versions cells)), 'only keys', 'no key', 'partition', 'index', 'bulk load', 'ALTER TABLE',
-		qw(INSERT UPDATE DELETE), 'SQLSTATE 23505', 'large values', 'wide rows', 'sparse columns');
+		qw(INSERT UPDATE DELETE), 'SQLSTATE 23505', 'large values', 'wide rows', 'sparse columns', 'packed');
 cmp_ok($seen{rows}, '>', $seen{'no rows'} // 0, 'most statements have found rows') if $is_representative;
 done_testing();

@@ -34,6 +34,7 @@ scripts_alone    servers,tools,htool  groups alone and alone_long of t/schedule
 previous_release servers,tools        the last release's SQL tests and scripts, against today's library
 costs            servers              RPCs, examined rows and bytes of random statements, against the last release
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
+packed           servers,tools        the scripts of moves, indexes, keys and declarations, on packed tables
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 records          servers              t/full/records.pl on cells that fastavro and Google's Protobuf library write
@@ -144,6 +145,7 @@ suites_open_full() {
     suite_part previous_release suite_previous_release      # alone: its scripts want answers in time
     suite_part costs suite_costs                            # alone: planning waits only briefly for HBase
     suite_part exclusive_writes suite_exclusive_writes
+    suite_part packed suite_packed
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
@@ -305,6 +307,14 @@ suite_exclusive_writes() {
         like_local atomic early_failures local_wal privileges lost_updates timestamps kept_values update_key \
         shortcuts timed_upserts upserts lockmodes locks temp_space migrations merge_forms unique_keys
     HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 combinations unanswered
+}
+
+# The scripts that are left out name the cells of a moved table.  The parts move_programs, application_keys and
+# exclusive_transfers also obey HTABLE_TEST_LAYOUT.
+suite_packed() {
+    HTABLE_TEST_LAYOUT=packed tests_queue 2 declarations index_twins key_twins parents round_trip copy_out \
+        move_safety move_migrations move_dependents moved_partitions parent_guards own_indexes index_order \
+        key_privileges every_option mirror_rows
 }
 
 suite_recovery() { tests_queue 1 full/recovery; }

@@ -1,5 +1,5 @@
-# TpchTables.pm - the eight tables of TPC-H, three times: local ones in schema tpch_local,
-# foreign ones in tpch_foreign, and tables of Phoenix.
+# TpchTables.pm - the eight tables of TPC-H, four times: local ones in schema tpch_local,
+# foreign ones in tpch_foreign, moved and packed ones in tpch_packed, and tables of Phoenix.
 package Bench::TpchTables;
 use strict;
 use warnings;
@@ -101,6 +101,19 @@ sub load_foreign
 	return;
 }
 
+sub load_packed
+{
+	my ($db, $table) = @_;
+	$db->do("SELECT htable_drop_table('tpch', table_name, disable => true) FROM htable_list_tables('tpch')"
+		. " WHERE table_name = 'tpch_packed_$table'");
+	$db->do("CREATE TABLE tpch_packed.$table (LIKE tpch_local.$table INCLUDING ALL);"
+		. " INSERT INTO tpch_packed.$table TABLE tpch_local.$table");
+	$db->do($_) for "SELECT htable_move('tpch_packed.$table', 'tpch', 'tpch_packed_$table')",
+		"ALTER FOREIGN TABLE tpch_packed.$table OPTIONS (cache_blocks 'on')",
+		"SELECT htable_flush('tpch', 'tpch_packed_$table')";
+	return;
+}
+
 # Creates the table in Phoenix with default options, and fills it through an imported foreign table.
 sub load_phoenix
 {
@@ -128,14 +141,16 @@ sub load
 	system($ENV{TPCH_GENERATOR}, '--scale-factor', $scale, '--output-dir', "$folder") == 0
 		or die "the generator failed\n";
 	$db->do($_) for 'CREATE EXTENSION IF NOT EXISTS htable_fdw', 'DROP SERVER IF EXISTS tpch CASCADE',
-		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}')",
+		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}',"
+		. " move_layout 'packed')",
 		'CREATE USER MAPPING FOR CURRENT_USER SERVER tpch',
-		map { ("DROP SCHEMA IF EXISTS tpch_$_ CASCADE", "CREATE SCHEMA tpch_$_") } qw(local foreign phoenix);
+		map { ("DROP SCHEMA IF EXISTS tpch_$_ CASCADE", "CREATE SCHEMA tpch_$_") } qw(local foreign packed phoenix);
 	foreach my $table (names())
 	{
 		print {*STDERR} "loading $table\n";
 		load_local($db, $table, "$folder/$table.tbl");
 		load_foreign($db, $table, $scale);
+		load_packed($db, $table);
 		load_phoenix($db, $phoenix, $table, $scale) if $phoenix;
 	}
 	# The subqueries of queries 17 and 20 search by these columns.

@@ -98,9 +98,15 @@ check_numeric(rc_bytes in)
 {
 	char	   *text;
 	rc_bytes	out;
+	int64_t		scaled;
+	bool		is_short = rc_ordered_numeric_to_scaled(in, 3, &scaled);
 
 	if (rc_ordered_numeric_to_text(&test_host, in, &text) != RC_OK)
+	{
+		must(!is_short);
 		return;
+	}
+	must(!is_short || strtod(text, NULL) == (double) scaled / 1000);
 	if (strlen(text) <= MAX_TEXT)
 	{
 		must(rc_ordered_numeric_from_text(&test_host, text, 0, &out) == RC_OK);
