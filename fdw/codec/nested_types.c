@@ -60,12 +60,14 @@ htable_contains_type(Oid typid, bool (*test) (Oid typid))
 	return get_typtype(base) == TYPTYPE_COMPOSITE && row_contains_type(base, test);
 }
 
-/* Is it a domain, or a range whose bounds a user's function compares? */
+/* Is it a domain, or a range whose bounds a user's function may compare, be it that of their own members? */
 static bool
 input_runs_user_code(Oid typid)
 {
-	return get_typtype(typid) == TYPTYPE_DOMAIN || (type_is_range(typid) &&
-			lookup_type_cache(typid, TYPECACHE_RANGE_INFO)->rng_cmp_proc_finfo.fn_oid >= FirstNormalObjectId);
+	const TypeCacheEntry *range = type_is_range(typid) ? lookup_type_cache(typid, TYPECACHE_RANGE_INFO) : NULL;
+
+	return range == NULL ? get_typtype(typid) == TYPTYPE_DOMAIN :
+		range->rng_cmp_proc_finfo.fn_oid >= FirstNormalObjectId || range->rngelemtype->type_id >= FirstNormalObjectId;
 }
 
 static Datum

@@ -19,6 +19,7 @@ merge_duplicate_cells(HtableTargetRel *target)
 
 		if (last != NULL && htable_column_order(last, cell) == 0)
 		{
+			last->column = last->column != NULL ? last->column : cell->column;
 			last->compared = last->compared || cell->compared;
 			last->written = last->written || cell->written;
 			last->keeps_spelling = last->keeps_spelling || cell->keeps_spelling;

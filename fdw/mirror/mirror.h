@@ -99,9 +99,6 @@ extern bool htable_mirror_is_locked(const HtableMirror *mirror);
 /* Returns true if `table` is the OID of the extension's table htable_mirror_list. */
 extern bool htable_is_mirror_list_table(Oid table);
 
-/* Returns a table's owner, or InvalidOid if it has none or is gone. */
-extern Oid	htable_owner_of_relation(Oid table);
-
 /* Returns the OID of the table's primary key index, or InvalidOid. */
 extern Oid	htable_mirror_primary_key(Relation table);
 

@@ -107,12 +107,6 @@ htable_mirror_copy_bytea(Datum value)
 }
 
 Oid
-htable_owner_of_relation(Oid table)
-{
-	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(table));
-}
-
-Oid
 htable_mirror_primary_key(Relation table)
 {
 	list_free(RelationGetIndexList(table));

@@ -69,7 +69,8 @@ key_part_decodes_losslessly(const HtableColumn *column)
 /*
  * The query of a foreign key runs as the table's owner with the caller's search_path.  The caller must not choose what
  * a name in a function means, and any other path could change its result.  So the function must be written in C, set a
- * path that prefers no temporary type, or be an expression whose names were resolved when it was created.
+ * path that prefers no temporary type, or be an expression whose names were resolved when it was created.  Default
+ * arguments, and the cast of a result to its declared type, are not part of that expression.
  */
 static bool
 function_ignores_search_path(HeapTuple tuple, GenerationExprContext *context)
@@ -79,16 +80,20 @@ function_ignores_search_path(HeapTuple tuple, GenerationExprContext *context)
 	bool		has_no_body;
 	Datum		stored = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_prosqlbody, &has_no_body);
 	const Query *body = has_no_body ? NULL : stringToNode(TextDatumGetCString(stored));
+	Node	   *result;
 	bool		is_computable;
 
+	if (function->pronargdefaults > 0)
+		return false;
 	if (function->prolang == INTERNALlanguageId || function->prolang == ClanguageId ||
 		(path != NULL && pg_str_endswith(psprintf(" %s", path), " pg_temp")))
 		return true;
 	if (body == NULL || !IsA(body, Query) || list_member_oid(context->callers, function->oid))
 		return false;
+	result = (Node *) linitial_node(TargetEntry, body->targetList)->expr;
 	context->callers = lappend_oid(context->callers, function->oid);
-	is_computable = !expr_is_not_computable_walker((Node *) linitial_node(TargetEntry, body->targetList)->expr,
-												   context);
+	is_computable = function->prorettype < FirstUnpinnedObjectId && exprType(result) < FirstUnpinnedObjectId &&
+		!expr_is_not_computable_walker(result, context);
 	context->callers = list_delete_last(context->callers);
 	return is_computable;
 }

@@ -62,21 +62,34 @@ htable_foreign_tables_naming(Oid serverid, const char *table_name)
 	return found;
 }
 
-bool
-htable_foreign_table_shows(Oid relid, const char *word)
+/* Has a column this option, with this value unless that is NULL? */
+static bool
+any_column_has_option(Oid relid, const char *name, const char *word)
 {
 	bool		shows = false;
 	HeapTuple	tuple;
 
 	for (int i = 1; !shows && (tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(i))) != NULL; i++)
 	{
-		const char *column = option_in_catalog(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions, "column");
+		const char *column = option_in_catalog(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions, name);
 
 		shows = !((Form_pg_attribute) GETSTRUCT(tuple))->attisdropped && column != NULL &&
-			strcmp(column, word) == 0;
+			(word == NULL || strcmp(column, word) == 0);
 		ReleaseSysCache(tuple);
 	}
 	return shows;
+}
+
+bool
+htable_foreign_table_shows(Oid relid, const char *word)
+{
+	return any_column_has_option(relid, "column", word);
+}
+
+bool
+htable_foreign_table_has_elements(Oid relid)
+{
+	return any_column_has_option(relid, "element", NULL);
 }
 
 bool

@@ -572,6 +572,19 @@ htable_cell_is_declared(const HtableMapping *mapping, const rc_cell *cell)
 }
 
 bool
+htable_empty_value_is_stored(const HtableMapping *mapping, const HtableColumn *column)
+{
+	if (htable_codec_empty_is_null(column->codec) && column->not_null)
+		ereport(ERROR,
+				(errcode(ERRCODE_NOT_NULL_VIOLATION),
+				 errmsg("empty value in column \"%s\" of foreign table \"%s\" violates not-null constraint",
+						column->name, mapping->relname),
+				 errdetail("It is NULL in encoding \"%s\".",
+						   htable_encoding_name(column->codec->encoding))));
+	return !htable_codec_empty_is_null(column->codec);
+}
+
+bool
 htable_mapping_lets_bad_pass(const HtableMapping *mapping)
 {
 	for (int i = 0; i < mapping->natts; i++)

@@ -110,3 +110,9 @@ htable_may_read_row_key_of_table(Oid relid)
 	mapping = get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_try(relid) : NULL;
 	return mapping != NULL && htable_may_read_key(mapping);
 }
+
+Oid
+htable_owner_of_relation(Oid relid)
+{
+	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+}

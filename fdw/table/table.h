@@ -209,6 +209,9 @@ htable_qualifier_is_column_number(rc_bytes qualifier)
 		memcmp(qualifier.data, "\0\0\0\0", qualifier.len) != 0;
 }
 
+/* Returns whether a value without bytes differs from NULL.  Otherwise raises 23502 if the column is NOT NULL. */
+extern bool htable_empty_value_is_stored(const HtableMapping *mapping, const HtableColumn *column);
+
 /* Does on_bad_value or on_bad_key tolerate cells or keys that cannot be decoded? */
 extern bool htable_mapping_lets_bad_pass(const HtableMapping *mapping);
 
@@ -284,6 +287,9 @@ extern Oid	htable_added_parent(Oid relid);
 
 /* Returns false, or raises 42501, if naming the relation would lead the role around that parent's row security. */
 extern bool htable_may_name_partition(Oid relid, Oid role, bool raises);
+
+/* Returns a table's owner, or InvalidOid if it has none or is gone. */
+extern Oid	htable_owner_of_relation(Oid relid);
 
 /* Placeholder in messages for a key that the role may not read. */
 #define HTABLE_KEY_WITHHELD	"<insufficient privilege>"

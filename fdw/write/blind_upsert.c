@@ -83,7 +83,7 @@ find_column_needing_old_row(const HtableModify *modify, const ModifyTableState *
 
 		if (column == NULL || column->kind == HTABLE_COLUMN_KEY)
 			continue;
-		/* Only an exclusive table is known to have no other elements in the cell. */
+		/* Undeclared elements would be lost.  Only those of an exclusive table are taken for dropped columns. */
 		if ((column->element > 0 && (!bms_is_member(i + 1, set) || !mapping->options->exclusive ||
 									 column->codec->encoding != HTABLE_ENCODING_POSTGRES)) ||
 			!(bms_is_member(i + 1, set) ? column->kind == HTABLE_COLUMN_CELL :
@@ -131,7 +131,9 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 		!htable_has_no_checks_or_generated(modify->relinfo->ri_RelationDesc))
 		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
 	if ((column = find_column_needing_old_row(modify, state, returning, set)) != NULL)
-		return psprintf(column->element > 0 || bms_is_member(column->attnum, set) ?
+		return psprintf(htable_column_is_packed(column) && !bms_is_member(column->attnum, set) ?
+						"Column \"%s\" is in a packed cell, but not in SET." :
+						column->element > 0 || bms_is_member(column->attnum, set) ?
 						"Column \"%s\" is not a cell of its own." :
 						"Column \"%s\" is inserted or returned, but not in SET.", column->name);
 	if (!update_stays_in_partition(modify, set))

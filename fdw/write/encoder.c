@@ -301,19 +301,6 @@ htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_ce
 
 /* ---- columns ---- */
 
-bool
-htable_empty_value_is_stored(const HtableMapping *mapping, const HtableColumn *column)
-{
-	if (htable_codec_empty_is_null(column->codec) && column->not_null)
-		ereport(ERROR,
-				(errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("empty value in column \"%s\" of foreign table \"%s\" violates not-null constraint",
-						column->name, mapping->relname),
-				 errdetail("It is NULL in encoding \"%s\".",
-						   htable_encoding_name(column->codec->encoding))));
-	return !htable_codec_empty_is_null(column->codec);
-}
-
 /* False: it is no cell, since no bytes are NULL in the column's encoding. */
 static bool
 encode_cell(const HtableEncoder *encoder, const HtableColumn *column, Datum value, const HtableStoredRow *stored, HtableRows *rows)

@@ -122,9 +122,6 @@ extern bool htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row,
  */
 extern int	htable_row_find(HtableRow *row, rc_bytes family, rc_bytes qualifier);
 
-/* Returns whether a value without bytes differs from NULL.  Otherwise raises 23502 if the column is NOT NULL. */
-extern bool htable_empty_value_is_stored(const HtableMapping *mapping, const HtableColumn *column);
-
 /* ---- packed_encoder.c: cells that hold several columns ---- */
 
 typedef struct HtablePackedCell
@@ -149,6 +146,9 @@ extern rc_bytes htable_packed_cell_encode(const HtableMapping *mapping, const Ht
 /* Returns the cell of an upsert with the stored values of row->kept_elements, and of undeclared elements. */
 extern rc_bytes htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *first,
 											const HtableRow *row, rc_bytes proposed, const rc_cell *stored);
+
+/* Raises 0A000 if writing would erase packed columns of another, exclusive foreign table of the same HBase table. */
+extern void htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer);
 
 /* ---- statement.c: a relation that a statement writes to ---- */
 

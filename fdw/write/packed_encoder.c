@@ -6,6 +6,10 @@
  * read.
  */
 #include "modify.h"
+#include "fdw/scan/scan.h"
+
+#include "storage/lmgr.h"
+#include "utils/acl.h"
 
 void
 htable_packed_cell_add(const HtableMapping *mapping, List **cells, HtableColumn *column)
@@ -193,4 +197,72 @@ htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *fi
 		elements[column->element - 1] = rc_phoenix_row_get(&new, column->element, &(bool) {0});
 	}
 	return join_elements(mapping, &cell, &old, n, elements);
+}
+
+/* ---- other foreign tables ---- */
+
+/* Would the writer replace the cell of this column of another table, without having the column? */
+static bool
+overwrites_element(const HtableMapping *writer, const HtableColumn *other)
+{
+	rc_cell		cell = {.family = other->family,.qualifier = other->qualifier};
+
+	for (int i = 0; i < writer->natts; i++)
+	{
+		const HtableColumn *column = writer->columns[i];
+
+		if (column != NULL && column->element == other->element && column->position == other->position &&
+			rc_bytes_equal(column->family, cell.family) && rc_bytes_equal(column->qualifier, cell.qualifier))
+			return false;
+	}
+	return htable_cell_is_marker(writer, &cell) || htable_cell_is_declared(writer, &cell);
+}
+
+/* Any role can declare a packed table, so one of a role that could not drop the writer causes only a warning. */
+static void
+check_against_packed_table(const HtableMapping *writer, Oid relid)
+{
+	const HtableMapping *packed;
+
+	LockRelationOid(relid, AccessShareLock);
+	packed = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
+	for (int i = 0; packed != NULL && i < packed->natts; i++)
+	{
+		const HtableColumn *column = packed->columns[i];
+		bool		refuses;
+
+		if (column == NULL || !htable_column_is_packed(column) || !overwrites_element(writer, column))
+			continue;
+		refuses = has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
+		ereport(refuses ? ERROR : WARNING,
+				(errcode(refuses ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
+				 errmsg("writing foreign table \"%s\" would erase column \"%s\" of foreign table \"%s\"",
+						writer->relname, column->name, packed->relname),
+				 errdetail("Both write one packed cell."),
+				 errhint("Write through the packed table, or declare all of its elements.")));
+		break;
+	}
+	UnlockRelationOid(relid, AccessShareLock);
+}
+
+void
+htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer)
+{
+	List	   *others = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_exclusive_tables())
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (table->relid != writer->relid && strcmp(table->table_name, writer->table_name) == 0)
+			others = list_append_unique_oid(others, table->relid);
+	}
+	foreach(lc, others)
+	{
+		if (htable_has_relation(lfirst_oid(lc)) && htable_foreign_table_has_elements(lfirst_oid(lc)) &&
+			htable_compare_cluster(htable_cluster_of(connection, writer->table_name),
+								   GetForeignServerIdByRelId(lfirst_oid(lc))) != HTABLE_OTHER_CLUSTER)
+			check_against_packed_table(writer, lfirst_oid(lc));
+	}
 }

@@ -61,7 +61,8 @@ sub statement
 	my $c = pick(@columns);
 	return pick(("SELECT id FROM # $where") x 4, "SELECT r::text FROM # r $where", "SELECT count(*) FROM # $where",
 		"SELECT id FROM # $where ORDER BY id DESC LIMIT 3", "SELECT id FROM # $where FOR UPDATE",
-		"UPDATE # SET $c = " . value($c) . " $where AND id % 5 = 0", "DELETE FROM # $where AND id % 29 = 0");
+		"UPDATE # SET $c = " . value($c) . " $where AND id % 5 = 0" . pick('', ' RETURNING *'),
+		"DELETE FROM # $where AND id % 29 = 0");
 }
 
 sub differences

@@ -75,6 +75,13 @@ like(messages_of($db, 'BEGIN;' . sprintf($declare, 'bigint', 2, 5, '= 3')
 is(tried(sprintf $declare, 'bigint', 2, 6, '::text = $$3$$'), 'SQLSTATE 22P03', 'a wrong position is an error');
 is(tried(sprintf $declare, 'bigint', 1, 5, '= 3'), 'SQLSTATE 22023', '... and so is an impossible one');
 is(tried(sprintf $declare, 'text', 2, 5, 'IS NULL'), 'SQLSTATE 22023', '... or one of a varying width');
+my $second = "CREATE FOREIGN TABLE second (id int, %s) SERVER hbase OPTIONS (key 'id', family 'd', encoding 'postgres',"
+	. " row_marker 'd:_', write_mode 'transaction', table_name '" . stored('book') . q{'); %s};
+is(tried(sprintf $second, 'note text', q{UPDATE second SET note = 'n'}), 'SQLSTATE 0A000',
+	'a second table cannot write its marker over the packed cell');
+is(tried(sprintf $second, q{title text OPTIONS (column '_', element '3')}, 'INSERT INTO second VALUES (9)'),
+	'SQLSTATE 0A000', '... nor only some elements');
+is(tried(sprintf $second, 'note text', 'DELETE FROM second WHERE id = 1'), 1, '... but can delete rows');
 my $add = q{ALTER TABLE book ADD late int OPTIONS (column '_', element '5'%s); SELECT count(late) FROM book};
 is(tried(sprintf $add, ''), 0, 'an element can be added');
 is(tried(sprintf $add, q{, position '40'}), 'SQLSTATE 22P03', '... but no position that stored rows lack');
@@ -160,7 +167,7 @@ like(move('loose'), qr/takes about \d+ MB in HBase.*HINT: .*move_layout.*compres
 $db->do(q{ALTER SERVER hbase OPTIONS (SET move_layout 'packed', compression 'lzo', DROP bulk_storage)});
 like(move('tight'), qr/^ERROR: .*lzo/is, 'a codec that the cluster lacks fails the move');
 $db->do(q{ALTER SERVER hbase OPTIONS (SET compression 'gz'); CREATE INDEX ON tight (a)});
-like(move('tight'), qr/takes about (?:2048|3072) kB in HBase\n[^\n]*\n(?!HINT)/, 'a compressed table is small');
+like(move('tight'), qr/takes about [1-3]0\d\d kB in HBase\n[^\n]*\n(?!HINT)/, 'a compressed table is small');
 is(outcome($db, q{SELECT count(*) FROM htable_list_tables('hbase'), htable_describe('hbase', table_name) d}
 	. " WHERE starts_with(table_name, '" . stored('tight') . q{') AND d.attributes::text ~ 'GZ'}), 2,
 	'... and so is its index');

@@ -24,6 +24,7 @@ CREATE FUNCTION compare(a text, b text) RETURNS int IMMUTABLE LANGUAGE sql
 	AS 'SELECT bttextcmp(lower(helper(a)), lower(b))';
 CREATE OPERATOR CLASS folded FOR TYPE text USING btree AS FUNCTION 1 compare(text, text);
 CREATE TYPE letters AS RANGE (subtype = text, subtype_opclass = folded);
+CREATE TYPE shelf AS RANGE (subtype = letters);
 CREATE DOMAIN mail AS varchar(20) CHECK (is_mail(VALUE));
 CREATE DOMAIN word AS text CHECK (is_word(VALUE));
 CREATE DOMAIN mails AS mail[]; CREATE DOMAIN area AS box CHECK (is_mail(VALUE::text));
@@ -32,7 +33,7 @@ CREATE TYPE card AS (gone int, address mail, at timestamp(0), others mail[]); AL
 CREATE TYPE span AS RANGE (subtype = mail);
 CREATE TABLE club (id int PRIMARY KEY);
 CREATE TABLE member (address mail PRIMARY KEY, club int REFERENCES club ON DELETE SET NULL CHECK (club > 0), w word,
-	words word[], lists mails[], c card, cards card[], spans span[], areas area[], maps areas[], l letters_multirange);
+	words word[], lists mails[], c card, cards card[], spans span[], areas area[], maps areas[], l letters_multirange, s shelf);
 CREATE TABLE topic (name word PRIMARY KEY);
 CREATE TABLE post (id int PRIMARY KEY, topic word REFERENCES topic ON UPDATE CASCADE);
 INSERT INTO topic VALUES ('a'); INSERT INTO post VALUES (1, 'a');
@@ -45,8 +46,8 @@ INSERT INTO club VALUES (1), (2); INSERT INTO tag VALUES ('a'), ('bb'); INSERT I
 INSERT INTO member VALUES ('a', 1, 'w', '[0:1][2:3]={{a,NULL},{"","b c"}}', '{"{a,b}",NULL,"{}"}',
 	('x"\\,', '2020-01-01 10:00', '{a}'), ARRAY[NULL, ('', NULL, NULL)::card, (NULL, NULL, '{}')::card],
 	ARRAY['empty', '(,)', span('', 'a"\\)', '(]'), span('a', NULL)], '{(1,1),(0,0);(3,3),(2,2)}',
-	'{"{(1,1),(0,0);(3,3),(2,2)}";"{}"}', '{[a,B),[c,c],(D,)}'),
-	('b', 1, NULL, '{}', NULL, NULL, '{}', NULL, NULL, NULL, NULL);
+	'{"{(1,1),(0,0);(3,3),(2,2)}";"{}"}', '{[a,B),[c,c],(D,)}', shelf('[a,b)', '[c,d)')),
+	('b', 1, NULL, '{}', NULL, NULL, '{}', NULL, NULL, NULL, NULL, NULL);
 INSERT INTO rota VALUES (1, 2, span_multirange(span('a', 'b"]\\'), span('c', NULL)));
 CREATE TABLE original AS TABLE member; UPDATE original SET club = NULL;
 CREATE TABLE seen (whole text); GRANT INSERT ON seen TO $user;
@@ -87,6 +88,9 @@ is(as_user(@untag, "$no_scan; ALTER FUNCTION hash SET search_path = public"), '0
 is(as_user(@untag, "$no_scan; ALTER FUNCTION hash SET search_path = public, pg_temp"), 'bb', '... but a safe one');
 is(as_user(@untag, "$no_scan; CREATE OR REPLACE FUNCTION hash(v text) RETURNS int IMMUTABLE RETURN length(helper(v))"),
 	'bb', '... or with names that are already resolved');
+is(as_user(@untag, q{CREATE FUNCTION seed() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN length(lower(''''));
+	END'; CREATE FUNCTION sum(v text, n int DEFAULT seed()) RETURNS int IMMUTABLE RETURN length(v) + n;
+	CREATE OR REPLACE FUNCTION hash(v text) RETURNS int IMMUTABLE RETURN sum(v)}), 'bb', '... except those of defaults');
 is(as_user('DELETE FROM club WHERE id = 2', 'TABLE seen',
 		'CREATE TRIGGER keep AFTER UPDATE ON rota FOR EACH ROW EXECUTE FUNCTION keep()'),
 	outcome($db, 'SELECT (id, NULL, s)::text FROM rota'), 'a cascade reads a multirange of a domain');
