@@ -69,11 +69,11 @@ htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra,
 	return true;
 }
 
-char *
-htable_value_of_set_clause(HeapTuple function, const char *name)
+static bool
+function_has_set_clause(HeapTuple function, TupleDesc desc, const char *name)
 {
 	bool		isnull;
-	Datum		clauses = SysCacheGetAttr(PROCOID, function, Anum_pg_proc_proconfig, &isnull);
+	Datum		clauses = heap_getattr(function, Anum_pg_proc_proconfig, desc, &isnull);
 	const char *prefix = psprintf("%s=", name);
 	Datum	   *items = NULL;
 	int			n = 0;
@@ -83,9 +83,9 @@ htable_value_of_set_clause(HeapTuple function, const char *name)
 	for (int i = 0; i < n; i++)
 	{
 		if (pg_strncasecmp(TextDatumGetCString(items[i]), prefix, strlen(prefix)) == 0)
-			return TextDatumGetCString(items[i]) + strlen(prefix);
+			return true;
 	}
-	return NULL;
+	return false;
 }
 
 /* May the function be on this call stack?  The stack shows a function as name(...) or "name", unless it is in C. */
@@ -120,7 +120,7 @@ running_function_sets_guc(Oid role, const char *name)
 
 		if (!fits || !function_may_be_on_call_stack(function, stack))
 			continue;
-		sets = htable_value_of_set_clause(tuple, name) != NULL;
+		sets = function_has_set_clause(tuple, RelationGetDescr(catalog), name);
 		if (!sets)
 			break;
 	}

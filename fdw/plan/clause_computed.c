@@ -12,7 +12,6 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
-#include "common/string.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -68,15 +67,15 @@ key_part_decodes_losslessly(const HtableColumn *column)
 
 /*
  * The query of a foreign key runs as the table's owner with the caller's search_path.  The caller must not choose what
- * a name in a function means, and any other path could change its result.  So the function must be written in C, set a
- * path that prefers no temporary type, or be an expression whose names were resolved when it was created.  Default
- * arguments, and the cast of a result to its declared type, are not part of that expression.
+ * a name in a function means, and any other path could change its result.  A SET clause does not suffice, since the
+ * type cache keeps a domain's constraints as they were parsed for the caller.  So the function must be written in C, or
+ * be an expression whose names were resolved when it was created.  Default arguments, and the cast of a result to its
+ * declared type, are not part of that expression.
  */
 static bool
 function_ignores_search_path(HeapTuple tuple, GenerationExprContext *context)
 {
 	Form_pg_proc function = (Form_pg_proc) GETSTRUCT(tuple);
-	const char *path = htable_value_of_set_clause(tuple, "search_path");
 	bool		has_no_body;
 	Datum		stored = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_prosqlbody, &has_no_body);
 	const Query *body = has_no_body ? NULL : stringToNode(TextDatumGetCString(stored));
@@ -85,8 +84,7 @@ function_ignores_search_path(HeapTuple tuple, GenerationExprContext *context)
 
 	if (function->pronargdefaults > 0)
 		return false;
-	if (function->prolang == INTERNALlanguageId || function->prolang == ClanguageId ||
-		(path != NULL && pg_str_endswith(psprintf(" %s", path), " pg_temp")))
+	if (function->prolang == INTERNALlanguageId || function->prolang == ClanguageId)
 		return true;
 	if (body == NULL || !IsA(body, Query) || list_member_oid(context->callers, function->oid))
 		return false;

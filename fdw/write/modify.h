@@ -148,7 +148,7 @@ extern rc_bytes htable_packed_cell_complete(const HtableMapping *mapping, const 
 											const HtableRow *row, rc_bytes proposed, const rc_cell *stored);
 
 /* Raises 0A000 if writing would erase packed columns of another, exclusive foreign table of the same HBase table. */
-extern void htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer);
+extern void htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer, CmdType operation);
 
 /* ---- statement.c: a relation that a statement writes to ---- */
 

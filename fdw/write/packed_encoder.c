@@ -201,56 +201,71 @@ htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *fi
 
 /* ---- other foreign tables ---- */
 
-/* Would the writer replace the cell of this column of another table, without having the column? */
+/*
+ * Could the statement replace the cell of this column of another table, and lose the column's value or position?  An
+ * UPDATE of elements keeps the others.
+ */
 static bool
-overwrites_element(const HtableMapping *writer, const HtableColumn *other)
+overwrites_element(const HtableMapping *writer, CmdType operation, const HtableColumn *other)
 {
-	rc_cell		cell = {.family = other->family,.qualifier = other->qualifier};
+	bool		has_elements = false;
+	bool		has_this_element = false;
 
 	for (int i = 0; i < writer->natts; i++)
 	{
 		const HtableColumn *column = writer->columns[i];
 
-		if (column != NULL && column->element == other->element && column->position == other->position &&
-			rc_bytes_equal(column->family, cell.family) && rc_bytes_equal(column->qualifier, cell.qualifier))
-			return false;
+		if (column == NULL || !rc_bytes_equal(column->family, other->family) ||
+			!(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, other->qualifier) :
+			  rc_bytes_equal(column->qualifier, other->qualifier)))
+			continue;
+		if (column->element == 0)
+			return true;
+		has_elements = true;
+		has_this_element |= column->element == other->element && column->position == other->position;
 	}
-	return htable_cell_is_marker(writer, &cell) || htable_cell_is_declared(writer, &cell);
+	return has_elements ? operation == CMD_INSERT && !has_this_element :
+		htable_cell_is_marker(writer, &(rc_cell) {.family = other->family,.qualifier = other->qualifier});
 }
 
-/* Any role can declare a packed table, so one of a role that could not drop the writer causes only a warning. */
+/* Any role can declare a packed table.  One of a role that could not drop the writer neither refuses nor delays it. */
 static void
-check_against_packed_table(const HtableMapping *writer, Oid relid)
+check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid relid)
 {
+	bool		refuses = has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
 	const HtableMapping *packed;
 
-	LockRelationOid(relid, AccessShareLock);
+	if (refuses)
+		LockRelationOid(relid, AccessShareLock);
+	else if (!ConditionalLockRelationOid(relid, AccessShareLock))
+		return;
 	packed = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	for (int i = 0; packed != NULL && i < packed->natts; i++)
+	for (int i = 0; packed != NULL && packed->options->exclusive && i < packed->natts; i++)
 	{
 		const HtableColumn *column = packed->columns[i];
-		bool		refuses;
 
-		if (column == NULL || !htable_column_is_packed(column) || !overwrites_element(writer, column))
+		if (column == NULL || !htable_column_is_packed(column) || !overwrites_element(writer, operation, column))
 			continue;
-		refuses = has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
 		ereport(refuses ? ERROR : WARNING,
 				(errcode(refuses ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
-				 errmsg("writing foreign table \"%s\" would erase column \"%s\" of foreign table \"%s\"",
+				 errmsg("writing foreign table \"%s\" could erase column \"%s\" of foreign table \"%s\"",
 						writer->relname, column->name, packed->relname),
-				 errdetail("Both write one packed cell."),
-				 errhint("Write through the packed table, or declare all of its elements.")));
+				 errdetail("Both declare one packed cell."),
+				 errhint("Write through the packed table, or declare all of its elements and positions.")));
 		break;
 	}
 	UnlockRelationOid(relid, AccessShareLock);
 }
 
 void
-htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer)
+htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer, CmdType operation)
 {
 	List	   *others = NIL;
 	ListCell   *lc;
 
+	/* A moved table defines its cell.  Another declaration may still have its dropped columns. */
+	if (operation == CMD_DELETE || (writer->is_packed && writer->options->local_definition != NULL))
+		return;
 	foreach(lc, htable_exclusive_tables())
 	{
 		const HtableIndexedTable *table = lfirst(lc);
@@ -263,6 +278,6 @@ htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *
 		if (htable_has_relation(lfirst_oid(lc)) && htable_foreign_table_has_elements(lfirst_oid(lc)) &&
 			htable_compare_cluster(htable_cluster_of(connection, writer->table_name),
 								   GetForeignServerIdByRelId(lfirst_oid(lc))) != HTABLE_OTHER_CLUSTER)
-			check_against_packed_table(writer, lfirst_oid(lc));
+			check_against_packed_table(writer, operation, lfirst_oid(lc));
 	}
 }

@@ -81,7 +81,11 @@ is(tried(sprintf $second, 'note text', q{UPDATE second SET note = 'n'}), 'SQLSTA
 	'a second table cannot write its marker over the packed cell');
 is(tried(sprintf $second, q{title text OPTIONS (column '_', element '3')}, 'INSERT INTO second VALUES (9)'),
 	'SQLSTATE 0A000', '... nor only some elements');
-is(tried(sprintf $second, 'note text', 'DELETE FROM second WHERE id = 1'), 1, '... but can delete rows');
+is(tried(sprintf $second, q{m jsonb OPTIONS (column 'd:')}, q{INSERT INTO second VALUES (9, '{}')}), 'SQLSTATE 0A000',
+	'... nor a map');
+is(tried(sprintf $second, q{title text OPTIONS (column '_', element '3')},
+	q{UPDATE second SET title = 't'; DELETE FROM second WHERE id > 1; TABLE book}), '1,t,NULL,1.50',
+	'... but it can update an element, and delete rows');
 my $add = q{ALTER TABLE book ADD late int OPTIONS (column '_', element '5'%s); SELECT count(late) FROM book};
 is(tried(sprintf $add, ''), 0, 'an element can be added');
 is(tried(sprintf $add, q{, position '40'}), 'SQLSTATE 22P03', '... but no position that stored rows lack');

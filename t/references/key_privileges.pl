@@ -84,10 +84,9 @@ is(as_user(q{UPDATE topic SET name = 'b'}, 'SELECT count(*) FROM post'), 1, 'a c
 my @untag = (q{DELETE FROM tag WHERE name = 'a'}, 'SELECT tag FROM tagged WHERE bucket > 0');
 is(as_user(@untag), 'bb', 'a cascade computes no key part with the search_path of its caller');
 my $no_scan = q{SET htable_fdw.enable_skip_scan = off; ALTER FOREIGN TABLE tagged OPTIONS (full_scan 'error')};
-is(as_user(@untag, "$no_scan; ALTER FUNCTION hash SET search_path = public"), '0A000', '... nor with temporary types');
-is(as_user(@untag, "$no_scan; ALTER FUNCTION hash SET search_path = public, pg_temp"), 'bb', '... but a safe one');
+is(as_user(@untag, "$no_scan; ALTER FUNCTION hash SET search_path = public, pg_temp"), '0A000', '... nor with another');
 is(as_user(@untag, "$no_scan; CREATE OR REPLACE FUNCTION hash(v text) RETURNS int IMMUTABLE RETURN length(helper(v))"),
-	'bb', '... or with names that are already resolved');
+	'bb', '... but with names that are already resolved');
 is(as_user(@untag, q{CREATE FUNCTION seed() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN length(lower(''''));
 	END'; CREATE FUNCTION sum(v text, n int DEFAULT seed()) RETURNS int IMMUTABLE RETURN length(v) + n;
 	CREATE OR REPLACE FUNCTION hash(v text) RETURNS int IMMUTABLE RETURN sum(v)}), 'bb', '... except those of defaults');
