@@ -17,11 +17,11 @@ my $user = 'key_privileges_user';
 $db->do(<<"SQL");
 DROP ROLE IF EXISTS $user; CREATE ROLE $user; CREATE SCHEMA own AUTHORIZATION $user;
 CREATE FUNCTION helper(v text) RETURNS text IMMUTABLE RETURN v;
-CREATE FUNCTION is_mail(v text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN lower(v) = helper(v); END';
+CREATE FUNCTION is_mail(v text) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN lower(v) = v; END';
 CREATE FUNCTION is_word(v text) RETURNS bool IMMUTABLE LANGUAGE sql AS 'SELECT lower(v) = v';
 CREATE FUNCTION hash(v text) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN length(lower(helper(v))); END';
 CREATE FUNCTION compare(a text, b text) RETURNS int IMMUTABLE LANGUAGE sql
-	AS 'SELECT bttextcmp(lower(helper(a)), lower(b))';
+	AS 'SELECT bttextcmp(lower(a), lower(b))';
 CREATE OPERATOR CLASS folded FOR TYPE text USING btree AS FUNCTION 1 compare(text, text);
 CREATE TYPE letters AS RANGE (subtype = text, subtype_opclass = folded);
 CREATE TYPE shelf AS RANGE (subtype = letters);
@@ -55,7 +55,10 @@ CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO se
 GRANT INSERT ON note TO $user; GRANT SELECT, DELETE ON club, tag TO $user; GRANT ALL ON topic TO $user
 SQL
 $db->do("SELECT htable_move('$_', 'hbase', '" . $t->table("$_$$") . q{')}) for qw(member tagged rota post);
+# From PostgreSQL 17 on, the moves' ANALYZE would not have found "helper".
 $db->do(<<"SQL");
+CREATE OR REPLACE FUNCTION compare(a text, b text) RETURNS int IMMUTABLE LANGUAGE sql
+	AS 'SELECT bttextcmp(lower(helper(a)), lower(b))';
 SET ROLE $user;
 CREATE FUNCTION own.lower(v text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS
 	'BEGIN IF current_user <> ''$user'' THEN RAISE SQLSTATE ''OWNER''; END IF; RETURN v; END';

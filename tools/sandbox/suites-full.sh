@@ -312,7 +312,8 @@ suite_exclusive_writes() {
 # The scripts that are left out name the cells of a moved table.  The parts move_programs, application_keys and
 # exclusive_transfers also obey HTABLE_TEST_LAYOUT.
 suite_packed() {
-    HTABLE_TEST_LAYOUT=packed tests_queue 2 declarations index_twins key_twins parents round_trip copy_out \
+    HTABLE_TEST_LAYOUT=packed HTABLE_TEST_DECLARATIONS=300 HTABLE_TEST_TRANSACTIONS=300 tests_queue 2 \
+        declarations index_twins key_twins parents round_trip copy_out \
         move_safety move_migrations move_dependents moved_partitions parent_guards own_indexes index_order \
         key_privileges every_option mirror_rows
 }
