@@ -201,6 +201,16 @@ htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *fi
 
 /* ---- other foreign tables ---- */
 
+/* Could writing this element move that of another table from its position, or change its width? */
+static bool
+may_shift_element(const HtableColumn *written, const HtableColumn *other)
+{
+	if (other->position == 0 || written->element > other->element)
+		return false;
+	return written->element < other->element ? written->position == 0 :
+		written->position != other->position || written->codec->width != other->codec->width;
+}
+
 /*
  * Could the statement replace the cell of this column of another table, and lose the column's value or position?  An
  * UPDATE of elements keeps the others.
@@ -219,10 +229,10 @@ overwrites_element(const HtableMapping *writer, CmdType operation, const HtableC
 			!(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, other->qualifier) :
 			  rc_bytes_equal(column->qualifier, other->qualifier)))
 			continue;
-		if (column->element == 0)
+		if (!htable_column_is_packed(column) || may_shift_element(column, other))
 			return true;
 		has_elements = true;
-		has_this_element |= column->element == other->element && column->position == other->position;
+		has_this_element |= column->element == other->element;
 	}
 	return has_elements ? operation == CMD_INSERT && !has_this_element :
 		htable_cell_is_marker(writer, &(rc_cell) {.family = other->family,.qualifier = other->qualifier});
@@ -251,7 +261,8 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 				 errmsg("writing foreign table \"%s\" could erase column \"%s\" of foreign table \"%s\"",
 						writer->relname, column->name, packed->relname),
 				 errdetail("Both declare one packed cell."),
-				 errhint("Write through the packed table, or declare all of its elements and positions.")));
+				 errhint("Write through the packed table. Or declare all of its elements and positions, and no "
+						 "map or other column for that cell.")));
 		break;
 	}
 	UnlockRelationOid(relid, AccessShareLock);

@@ -81,6 +81,8 @@ is(tried(sprintf $second, 'note text', q{UPDATE second SET note = 'n'}), 'SQLSTA
 	'a second table cannot write its marker over the packed cell');
 is(tried(sprintf $second, q{title text OPTIONS (column '_', element '3')}, 'INSERT INTO second VALUES (9)'),
 	'SQLSTATE 0A000', '... nor only some elements');
+is(tried(sprintf $second, q{sold bigint OPTIONS (column '_', element '2')}, 'UPDATE second SET sold = NULL'),
+	'SQLSTATE 0A000', '... nor an element without its position');
 is(tried(sprintf $second, q{m jsonb OPTIONS (column 'd:')}, q{INSERT INTO second VALUES (9, '{}')}), 'SQLSTATE 0A000',
 	'... nor a map');
 is(tried(sprintf $second, q{title text OPTIONS (column '_', element '3')},
