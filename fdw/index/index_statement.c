@@ -114,8 +114,8 @@ keeps_indexed_elements(const HtableIndex *index, const rc_netrow *net)
 		if (written == NULL)
 			continue;
 		keeps = old.data != NULL && new.data != NULL && htable_take_value_of_column(column, &old) &&
-			htable_take_value_of_column(column, &new) && (old.data == NULL) == (new.data == NULL) &&
-			rc_bytes_equal(old, new);
+			htable_take_value_of_column(column, &new) &&
+			(old.data != NULL && new.data != NULL ? rc_bytes_equal(old, new) : old.data == new.data);
 		if (!keeps)
 			break;
 	}
