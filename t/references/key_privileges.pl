@@ -33,7 +33,8 @@ CREATE TYPE card AS (gone int, address mail, at timestamp(0), others mail[]); AL
 CREATE TYPE span AS RANGE (subtype = mail);
 CREATE TABLE club (id int PRIMARY KEY);
 CREATE TABLE member (address mail PRIMARY KEY, club int REFERENCES club ON DELETE SET NULL CHECK (club > 0), w word,
-	words word[], lists mails[], c card, cards card[], spans span[], areas area[], maps areas[], l letters_multirange, s shelf);
+	words word[], lists mails[], c card, cards card[], spans span[], areas area[], maps areas[],
+	l letters_multirange, s shelf);
 CREATE TABLE topic (name word PRIMARY KEY);
 CREATE TABLE post (id int PRIMARY KEY, topic word REFERENCES topic ON UPDATE CASCADE);
 INSERT INTO topic VALUES ('a'); INSERT INTO post VALUES (1, 'a');
@@ -90,9 +91,11 @@ my $no_scan = q{SET htable_fdw.enable_skip_scan = off; ALTER FOREIGN TABLE tagge
 is(as_user(@untag, "$no_scan; ALTER FUNCTION hash SET search_path = public, pg_temp"), '0A000', '... nor with another');
 is(as_user(@untag, "$no_scan; CREATE OR REPLACE FUNCTION hash(v text) RETURNS int IMMUTABLE RETURN length(helper(v))"),
 	'bb', '... but with names that are already resolved');
-is(as_user(@untag, q{CREATE FUNCTION seed() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN length(lower(''''));
-	END'; CREATE FUNCTION sum(v text, n int DEFAULT seed()) RETURNS int IMMUTABLE RETURN length(v) + n;
-	CREATE OR REPLACE FUNCTION hash(v text) RETURNS int IMMUTABLE RETURN sum(v)}), 'bb', '... except those of defaults');
+is(as_user(@untag, q{CREATE FUNCTION seed() RETURNS int IMMUTABLE LANGUAGE plpgsql
+	AS 'BEGIN RETURN length(lower('''')); END';
+	CREATE FUNCTION sum(v text, n int DEFAULT seed()) RETURNS int IMMUTABLE RETURN length(v) + n;
+	CREATE OR REPLACE FUNCTION hash(v text) RETURNS int IMMUTABLE RETURN sum(v)}),
+	'bb', '... except those of defaults');
 is(as_user('DELETE FROM club WHERE id = 2', 'TABLE seen',
 		'CREATE TRIGGER keep AFTER UPDATE ON rota FOR EACH ROW EXECUTE FUNCTION keep()'),
 	outcome($db, 'SELECT (id, NULL, s)::text FROM rota'), 'a cascade reads a multirange of a domain');
