@@ -4,7 +4,8 @@
  *
  * A build sorts the entries of the stored rows, which shows duplicates and even split keys before HBase is changed.
  * COMMIT then treats the transaction's earlier changes as any others.  CONCURRENTLY commits the definition as invalid,
- * waits for the writers that may not know it, and scans the table again.
+ * waits for the writers that may not know it, and scans the table again.  Those writers have checked unique values in
+ * an incomplete index, so a third scan follows them, and searches for duplicates.
  */
 #include "index_ddl.h"
 #include "fdw/redo/redo.h"
@@ -31,8 +32,18 @@
 /* How long CONCURRENTLY at first queues for a parent's lock, which holds up all statements that come later. */
 #define FIRST_LOCK_TIMEOUT_MS	50
 
+/* What a scan of the table does with the sorted entries. */
+typedef enum BuildPass
+{
+	PASS_WHOLE,					/* All of the following, while writers are locked out. */
+	PASS_CREATE,				/* Creates the index's HBase table. */
+	PASS_FILL,					/* Writes the entries. */
+	PASS_FIND_DUPLICATES
+} BuildPass;
+
 typedef struct IndexBuild
 {
+	BuildPass	pass;
 	Oid			userid;
 	HtableIndexSet *set;		/* Has only the index that is built. */
 	HtablePending *pending;
@@ -147,7 +158,10 @@ next_sorted_entry(const IndexBuild *build, HtableIndexEntry *entry)
 	return found;
 }
 
-/* Raises 23505 for duplicates among the unchanged rows, and returns the split keys. */
+/*
+ * Returns the split keys, and raises 23505 for duplicates among the unchanged rows.  Beside writers, a value may have
+ * passed from one row to another during the scan, so it is only queued for a check in the complete index.
+ */
 static ArrayType *
 survey_entries(const IndexBuild *build)
 {
@@ -163,8 +177,12 @@ survey_entries(const IndexBuild *build)
 			accumArrayResult(split_keys, htable_bytes_datum(entry.key), false, BYTEAOID, CurrentMemoryContext);
 		if (!index->definition->is_unique || entry.has_null || is_changed(build, entry.row_key))
 			continue;
-		if (rc_bytes_equal(entry.value, htable_bytes_view(previous->data, previous->len)))
-			htable_raise_duplicate_value(build->set, index, entry.value, true);
+		if (build->pass != PASS_CREATE && rc_bytes_equal(entry.value, htable_bytes_view(previous->data, previous->len)))
+		{
+			if (build->pass == PASS_WHOLE)
+				htable_raise_duplicate_value(build->set, index, entry.value, true);
+			htable_unique_enqueue(build->set, build->set->indexes, &entry);
+		}
 		resetStringInfo(previous);
 		appendBinaryStringInfo(previous, (const char *) entry.value.data, (int) entry.value.len);
 	}
@@ -270,16 +288,25 @@ record_uncommitted_entries(const IndexBuild *build)
 	htable_unique_check(build->set, true);
 }
 
-/* Scans the table.  Creates the index's HBase table unless it has an ID, and with `fills` writes the entries. */
+/* The table's lock keeps COMMITs from exchanging the queued values while their rows are read. */
 static void
-scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
+find_duplicates_beside_writers(const IndexBuild *build)
+{
+	(void) survey_entries(build);
+	if (build->set->indexes->unchecked != NULL)
+		htable_table_lock(build->set->table->table_name, true);
+	htable_unique_check(build->set, true);
+}
+
+static void
+scan_table(Oid relid, HtableIndexDefinition *index, BuildPass pass)
 {
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw index build",
 																	   ALLOCSET_DEFAULT_SIZES));
-	IndexBuild	build = {htable_role_for_index_tables(relid)};
+	IndexBuild	build = {pass, htable_role_for_index_tables(relid)};
 	HtableMapping *table = htable_mapping_make(relid);
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, build.userid));
-	bool		creates = index->id == NULL;
+	bool		creates = pass == PASS_WHOLE || pass == PASS_CREATE;
 	uint32		random;
 
 	check_table_can_have_index(connection, table, index);
@@ -290,12 +317,14 @@ scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
 	build.set = htable_index_set_open(connection, table, list_make1(index));
 	build.pending = htable_pending_find(table->serverid, table->table_name);
 	htable_redo_before_write(table->table_name, (rc_bytes) {0});
-	/* The second scan of CONCURRENTLY follows a commit, so the budget would leave an invalid index behind. */
+	/* The later scans of CONCURRENTLY follow a commit, so the budget would leave an invalid index behind. */
 	sort_entries(&build, creates ? 0 : HTABLE_SKIP_ROW_BUDGET);
 	if (creates)
 		create_hbase_table(&build);
-	if (fills)
+	if (pass == PASS_WHOLE || pass == PASS_FILL)
 		send_sorted_entries(&build);
+	if (pass == PASS_FIND_DUPLICATES)
+		find_duplicates_beside_writers(&build);
 	tuplesort_end(build.sort);
 	record_uncommitted_entries(&build);
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
@@ -408,7 +437,12 @@ build_concurrently(Oid relid, HtableIndexDefinition *index, HtableIndexDefinitio
 		unfinished.name = htable_choose_index_name(relid, index, "ccnew");
 	htable_index_store(relid, unfinished.name, &unfinished);
 	commit_and_wait(relid, ShareLock);
-	scan_table(relid, index, true);
+	scan_table(relid, index, PASS_FILL);
+	if (index->is_unique)
+	{
+		commit_and_wait(relid, ShareLock);
+		scan_table(relid, index, PASS_FIND_DUPLICATES);
+	}
 	if (old != NULL)
 	{
 		old->name = htable_choose_index_name(relid, index, "ccold");
@@ -448,9 +482,8 @@ htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 								  PROGRESS_CREATEIDX_COMMAND_REINDEX) :
 								 concurrently ? PROGRESS_CREATEIDX_COMMAND_CREATE_CONCURRENTLY :
 								 PROGRESS_CREATEIDX_COMMAND_CREATE);
-	index->id = NULL;
 	index->is_invalid = false;
-	scan_table(relid, index, !concurrently);
+	scan_table(relid, index, concurrently ? PASS_CREATE : PASS_WHOLE);
 	htable_pin_exclusive_options(relid);
 	if (concurrently)
 		build_concurrently(relid, index, old);

@@ -229,11 +229,6 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 	ListCell   *lc;
 
 	check_may_build(command, relid);
-	foreach(lc, command->concurrently ? indexes : NIL)
-	{
-		if (((HtableIndexDefinition *) lfirst(lc))->is_unique)
-			htable_refuse_index(relid, "A unique index cannot be built concurrently.", "Leave CONCURRENTLY out.");
-	}
 	foreach(lc, indexes)
 	{
 		htable_notice_unshown_index(htable_parent_over_table(relid), lfirst(lc));

@@ -120,9 +120,8 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 	if (stmt->unique && !only_omits_nulls(stmt->whereClause, indexed))
 		return "It is unique, and its WHERE clause tests more than that its columns are not null.";
 	*hint = "Leave that clause out.";
-	if (stmt->unique && (stmt->deferrable || stmt->nulls_not_distinct || stmt->concurrent))
-		return psprintf("It is unique, and has %s.",
-						stmt->deferrable ? "DEFERRABLE" : stmt->concurrent ? "CONCURRENTLY" : "NULLS NOT DISTINCT");
+	if (stmt->unique && (stmt->deferrable || stmt->nulls_not_distinct))
+		return psprintf("It is unique, and has %s.", stmt->deferrable ? "DEFERRABLE" : "NULLS NOT DISTINCT");
 	return NULL;
 }
 
