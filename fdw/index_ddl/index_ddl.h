@@ -79,6 +79,11 @@ extern bool htable_index_table_is_used(const char *name, Oid dropped_from);
 /* Drops the HBase tables that the transaction has left without a definition.  COMMIT calls it after its checks. */
 extern void htable_drop_unused_index_tables(void);
 
+/* ---- index_view.c ---- */
+
+/* Returns the names of the HBase tables that this database has created for indexes, and that no definition names. */
+extern List *htable_unused_index_tables(HtableConnection *connection);
+
 /* ---- index_commands.c ---- */
 
 /* The part of a utility statement that concerns own indexes. */

@@ -11,6 +11,7 @@
 #include "access/sysattr.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_am.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_constraint.h"
 #include "commands/defrem.h"
 #include "commands/tablespace.h"
@@ -236,7 +237,8 @@ htable_table_of_own_index(Oid schema, const char *name, Oid except)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_indexed_tables())
+	/* The copy of a concurrent move is in pg_catalog, and the names of its indexes must hide no others. */
+	foreach(lc, schema != PG_CATALOG_NAMESPACE ? htable_indexed_tables() : NIL)
 	{
 		const HtableIndexedTable *table = lfirst(lc);
 

@@ -43,24 +43,34 @@ htable_defined_indexes(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
+List *
+htable_unused_index_tables(HtableConnection *connection)
+{
+	const rc_table_list *tables = htable_master_tables(connection, NULL, false);
+	List	   *unused = NIL;
+
+	for (size_t i = 0; i < tables->n; i++)
+	{
+		char	   *name = pnstrdup((const char *) tables->names[i].data, tables->names[i].len);
+		const char *creator = htable_is_index_table_name(name) && !htable_index_table_is_used(name, InvalidOid) ?
+			htable_index_table_creator(connection, name) : NULL;
+
+		if (creator != NULL && strcmp(creator, htable_index_creator_of_database(MyDatabaseId)) == 0)
+			unused = lappend(unused, name);
+	}
+	return unused;
+}
+
 static bool
 list_unused_tables(void *arg)
 {
 	FunctionCallInfo fcinfo = arg;
 	HtableConnection *connection = htable_session_acquire(PG_GETARG_OID(0), GetUserId());
-	const rc_table_list *tables;
+	ListCell   *lc;
 
 	htable_session_own(connection);
-	tables = htable_master_tables(connection, NULL, false);
-	for (size_t i = 0; i < tables->n; i++)
-	{
-		const char *name = pnstrdup((const char *) tables->names[i].data, tables->names[i].len);
-		const char *creator = htable_is_index_table_name(name) && !htable_index_table_is_used(name, InvalidOid) ?
-			htable_index_table_creator(connection, name) : NULL;
-
-		if (creator != NULL && strcmp(creator, htable_index_creator_of_database(MyDatabaseId)) == 0)
-			put_row(fcinfo, (const char *[]) {htable_host_text(name)});
-	}
+	foreach(lc, htable_unused_index_tables(connection))
+		put_row(fcinfo, (const char *[]) {htable_host_text(lfirst(lc))});
 	htable_session_release_owned(connection);
 	return true;
 }

@@ -155,7 +155,7 @@ keep_hbase_table_until_durable(const HtableMapping *mapping)
 Datum
 htable_move_back(PG_FUNCTION_ARGS)
 {
-	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move_back()");
+	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move_back()", AccessExclusiveLock);
 	const HtableMapping *mapping = htable_ddl_readable(move->relid);
 	const char *definition = htable_migrate_get_option(move->relid, 0, "local_definition");
 	Oid			parent = htable_added_parent(move->relid);

@@ -28,10 +28,12 @@
  * partitions be read and written.
  */
 static void
-lock_indexed_ancestors(Oid relid)
+lock_indexed_ancestors(Oid relid, LOCKMODE table_mode)
 {
 	ListCell   *lc;
 
+	if (table_mode != AccessExclusiveLock)
+		return;
 	foreach(lc, htable_query_oids(relid, "SELECT indrelid FROM pg_partition_ancestors($1) WITH ORDINALITY "
 								  "JOIN pg_index ON indrelid = relid WHERE indrelid <> $1 "
 								  "AND (indisunique OR NOT indisvalid) ORDER BY ordinality DESC"))
@@ -39,7 +41,7 @@ lock_indexed_ancestors(Oid relid)
 }
 
 HtableTableMove *
-htable_move_lock_and_begin(Oid relid, const char *function)
+htable_move_lock_and_begin(Oid relid, const char *function, LOCKMODE mode)
 {
 	HtableTableMove *move;
 	Relation	rel;
@@ -52,9 +54,9 @@ htable_move_lock_and_begin(Oid relid, const char *function)
 	htable_ddl_check_writable(function);
 	/* The owner and the ancestors may change during the wait for the lock, so they are looked at twice. */
 	htable_check_caller_owns_table(relid);
-	lock_indexed_ancestors(relid);
-	rel = try_relation_open(relid, AccessExclusiveLock);
-	lock_indexed_ancestors(relid);
+	lock_indexed_ancestors(relid, mode);
+	rel = try_relation_open(relid, mode);
+	lock_indexed_ancestors(relid, mode);
 	SPI_connect();
 	move = palloc0(sizeof(HtableTableMove));
 	move->relid = relid;
@@ -138,6 +140,20 @@ htable_move_run_sql_list(const HtableTableMove *move, List *statements)
 		run_sql_with_latest_snapshot(move, lfirst(lc));
 }
 
+void
+htable_move_run_in_snapshot(const HtableTableMove *move, Snapshot snapshot, const char *statement)
+{
+	int			level = htable_move_use_search_path(move);
+	SPIPlanPtr	plan;
+
+	CommandCounterIncrement();
+	if ((plan = SPI_prepare(statement, 0, NULL)) == NULL ||
+		SPI_execute_snapshot(plan, NULL, NULL, snapshot != NULL ? snapshot : GetLatestSnapshot(), InvalidSnapshot,
+							 false, true, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", statement);
+	AtEOXact_GUC(false, level);
+}
+
 char *
 htable_move_column_names(Oid relid, List *attnums)
 {
@@ -154,7 +170,7 @@ htable_move_column_names(Oid relid, List *attnums)
 List *
 htable_move_stored_columns(Oid relid)
 {
-	Relation	rel = table_open(relid, NoLock);
+	Relation	rel = table_open(relid, AccessShareLock);
 	List	   *attnums = NIL;
 
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
@@ -164,7 +180,7 @@ htable_move_stored_columns(Oid relid)
 		if (!att->attisdropped && !compat_attribute_is_virtual(att))
 			attnums = lappend_int(attnums, att->attnum);
 	}
-	table_close(rel, NoLock);
+	table_close(rel, AccessShareLock);
 	return attnums;
 }
 

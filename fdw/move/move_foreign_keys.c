@@ -42,6 +42,11 @@ can_keep_key(HtableTableMove *move, const HtableForeignKey *key, const Constrain
 	const char *reason = why_key_cannot_move(move, key, constraint);
 	const char *table = htable_key_table_sql(key->from.relid);
 
+	if (reason == NULL && move->only_checks)
+	{
+		(void) htable_check_caller_owns_table(key->from.relid);
+		(void) htable_check_caller_owns_table(key->to.relid);
+	}
 	if (reason == NULL)
 		return true;
 	move->obstacles = lappend(move->obstacles,
@@ -73,7 +78,7 @@ lift_constraint(HtableTableMove *move, Oid oid)
 	key = htable_key_of_constraint(from, to, constraint);
 	key->id = htable_new_key_id(oid);
 	key->comment = GetComment(oid, ConstraintRelationId, 0);
-	if (!can_keep_key(move, key, constraint))
+	if (!can_keep_key(move, key, constraint) || move->only_checks)
 		return;
 	htable_move_run_sql(move, "ALTER TABLE %s DROP CONSTRAINT %s", htable_key_table_sql(from),
 						quote_identifier(key->name));
@@ -89,19 +94,21 @@ compare_ids(const ListCell *a, const ListCell *b)
 void
 htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase)
 {
+	LOCKMODE	mode = move->only_checks ? AccessShareLock : AccessExclusiveLock;
 	ListCell   *lc;
 
 	/* The names in the keys are current only once their tables are locked. */
 	foreach(lc, htable_keys_of_table(move->relid))
 	{
-		LockRelationOid(((HtableForeignKey *) lfirst(lc))->from.relid, AccessExclusiveLock);
-		LockRelationOid(((HtableForeignKey *) lfirst(lc))->to.relid, AccessExclusiveLock);
+		LockRelationOid(((HtableForeignKey *) lfirst(lc))->from.relid, mode);
+		LockRelationOid(((HtableForeignKey *) lfirst(lc))->to.relid, mode);
 	}
 	foreach(lc, htable_keys_of_table(move->relid))
 	{
 		if (!moves_to_hbase || can_keep_key(move, lfirst(lc), NULL))
 			move->foreign_keys = lappend(move->foreign_keys, lfirst(lc));
-		htable_drop_key(lfirst(lc));
+		if (!move->only_checks)
+			htable_drop_key(lfirst(lc));
 	}
 	foreach(lc, !moves_to_hbase ? NIL :
 			htable_query_oids(move->relid, "WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint "

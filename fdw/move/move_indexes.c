@@ -99,13 +99,22 @@ htable_move_keep_index(HtableTableMove *move, Oid indexid)
 	return NULL;
 }
 
+static void
+build_or_adopt_index(Oid relid, HtableIndexDefinition *index)
+{
+	if (index->id == NULL)
+		htable_index_build(relid, index, false);
+	else
+		htable_index_store(relid, index->name, index);
+}
+
 void
 htable_move_build_indexes(const HtableTableMove *move)
 {
 	List	   *renamed = NIL;
 	ListCell   *lc;
 
-	if (move->indexes == NIL)
+	if (move->indexes == NIL && !move->packs)
 		return;
 	if (!move->packs)
 		ereport(NOTICE,
@@ -118,12 +127,12 @@ htable_move_build_indexes(const HtableTableMove *move)
 		if (htable_index_name_is_taken(move->relid, ((HtableIndexDefinition *) lfirst(lc))->name, false))
 			renamed = lappend(renamed, lfirst(lc));
 		else
-			htable_index_build(move->relid, lfirst(lc), false);
+			build_or_adopt_index(move->relid, lfirst(lc));
 	}
 	foreach(lc, renamed)
 	{
 		(void) htable_rename_index_if_taken(move->relid, lfirst(lc));
-		htable_index_build(move->relid, lfirst(lc), false);
+		build_or_adopt_index(move->relid, lfirst(lc));
 	}
 }
 

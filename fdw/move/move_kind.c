@@ -76,26 +76,22 @@ remove_foreign_table_entry(Oid relid)
 	deleteDependencyRecordsForClass(RelationRelationId, relid, ForeignServerRelationId, DEPENDENCY_NORMAL);
 }
 
-/*
- * Creates the short-lived foreign table through which the rows are written, with the local table's column numbers.  No
- * other session ever sees it, so no schema privilege is needed.
- */
+/* The table is internal to the move, so no schema privilege is needed. */
 Oid
-htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declaration)
+htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declaration, Oid schema)
 {
 	Relation	rel = table_open(relid, NoLock);
 	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(rel));
-	char	   *name = ChooseRelationName(RelationGetRelationName(rel), psprintf("%u", relid), "move",
-										  RelationGetNamespace(rel), false);
+	char	   *name = ChooseRelationName(RelationGetRelationName(rel), psprintf("%u", relid), "move", schema, false);
 	Oid			load_table;
 
 	for (int i = 0; i < desc->natts; i++)
 		TupleDescAttr(desc, i)->attnotnull = compat_attribute_not_null(RelationGetDescr(rel), i) &&
 			!compat_attribute_is_virtual(TupleDescAttr(RelationGetDescr(rel), i));
-	load_table = heap_create_with_catalog(name, RelationGetNamespace(rel), InvalidOid, InvalidOid, InvalidOid,
+	load_table = heap_create_with_catalog(name, schema, InvalidOid, InvalidOid, InvalidOid,
 										  InvalidOid, rel->rd_rel->relowner,
 										  InvalidOid, desc, NIL, RELKIND_FOREIGN_TABLE, RELPERSISTENCE_PERMANENT,
-										  false, false, ONCOMMIT_NOOP, (Datum) 0, false, false, true, InvalidOid, NULL);
+										  false, false, ONCOMMIT_NOOP, (Datum) 0, false, true, true, InvalidOid, NULL);
 	table_close(rel, NoLock);
 	add_foreign_table_entry(load_table, declaration);
 	return load_table;
@@ -105,7 +101,7 @@ htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declara
 
 /* Rewrites the pg_class entry as that of a new table with relfilenode `file`, or of a foreign table if InvalidOid. */
 static void
-set_relkind(Oid relid, Oid file)
+set_relkind(Oid relid, Oid file, double rows)
 {
 	Relation	catalog = table_open(RelationRelationId, RowExclusiveLock);
 	Relation	rel = table_open(relid, NoLock);
@@ -131,7 +127,7 @@ set_relkind(Oid relid, Oid file)
 	form->relfrozenxid = is_local ? RecentXmin : InvalidTransactionId;
 	form->relminmxid = is_local ? GetOldestMultiXactId() : InvalidMultiXactId;
 	form->relpages = 0;
-	form->reltuples = -1;
+	form->reltuples = (float4) rows;
 	compat_reset_relallvisible(form);
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	table_close(catalog, RowExclusiveLock);
@@ -143,7 +139,7 @@ set_relkind(Oid relid, Oid file)
 }
 
 void
-htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration)
+htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration, double rows)
 {
 	Relation	rel = table_open(relid, NoLock);
 	ObjectAddress toast = {RelationRelationId, rel->rd_rel->reltoastrelid, 0};
@@ -154,7 +150,7 @@ htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration)
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
 	add_foreign_table_entry(relid, declaration);
-	set_relkind(relid, InvalidOid);
+	set_relkind(relid, InvalidOid, rows);
 	if (!OidIsValid(toast.objectId))
 		return;
 	deleteDependencyRecordsFor(RelationRelationId, toast.objectId, false);
@@ -169,7 +165,7 @@ htable_move_make_local(Oid relid)
 	Relation	rel;
 
 	remove_foreign_table_entry(relid);
-	set_relkind(relid, compat_new_file_number());
+	set_relkind(relid, compat_new_file_number(), -1);
 	rel = table_open(relid, NoLock);
 	compat_create_storage(rel);
 	table_close(rel, NoLock);

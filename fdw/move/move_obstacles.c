@@ -167,12 +167,16 @@ add_suggested_statements(HtableTableMove *move, List *statements)
 static void
 collect_obstacles_from_query(HtableTableMove *move, const char *query)
 {
+	/* A mere check has not dropped the triggers of foreign keys, so it hides them. */
+	const char *with = !move->only_checks ? "" :
+		psprintf("WITH pg_trigger AS (SELECT * FROM pg_trigger WHERE tgfoid <> %u) ", htable_key_function());
+
 	move->obstacles =
 		list_concat(move->obstacles,
-					htable_move_run_sql(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1",
-										query));
-	add_suggested_statements(move, htable_move_run_sql(move, "SELECT r COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1",
-													   query));
+					htable_move_run_sql(move, "%sSELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1",
+										with, query));
+	add_suggested_statements(move, htable_move_run_sql(move, "%sSELECT r COLLATE \"C\" FROM (%s) AS q (s, r) "
+													   "ORDER BY 1", with, query));
 }
 
 static void
@@ -207,13 +211,13 @@ suggest_unique_index_as_row_key(HtableTableMove *move)
 	return atooid(linitial(found));
 }
 
-/* Chooses the indexes that the table keeps.  Returns their OIDs and `key_index`, separated by commas. */
-static char *
-keep_indexes(HtableTableMove *move, Oid key_index)
+char *
+htable_move_keep_indexes(HtableTableMove *move, Oid key_index)
 {
 	char	   *kept = psprintf("%u", key_index);
 	ListCell   *lc;
 
+	move->indexes = NIL;
 	if (move->drops_indexes || !OidIsValid(htable_schema_if_extension_has_indexes()))
 		return kept;
 	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u "
@@ -239,7 +243,7 @@ find_index_obstacles(HtableTableMove *move)
 {
 	const char *keeps = move->drops_indexes ? "false" : "true";
 	Oid			key_index = move->key == NIL ? suggest_unique_index_as_row_key(move) : move->key_index;
-	const char *kept = keep_indexes(move, key_index);
+	const char *kept = htable_move_keep_indexes(move, key_index);
 	/* The ancestors' constraints that the table cannot enforce in HBase. */
 	const char *with_lost = psprintf(SQL_WITH_ANCESTORS ", lost AS (SELECT i.*, relispartition FROM pg_index i "
 									 "JOIN pg_class c ON c.oid = indexrelid WHERE indrelid IN (TABLE up) "
@@ -337,9 +341,9 @@ htable_move_add_column_obstacle(HtableTableMove *move, AttrNumber attnum, char *
 	suggest_alter_column(move, attnum, "TYPE text COLLATE \"C\"");
 }
 
-/* Records columns that refer to large objects: vacuumlo deletes the large objects to which no local table refers. */
-static void
-find_large_object_columns(HtableTableMove *move)
+/* vacuumlo deletes the large objects to which no local table refers. */
+void
+htable_move_find_large_object_columns(HtableTableMove *move)
 {
 	ListCell   *lc;
 
@@ -548,7 +552,13 @@ htable_move_find_obstacles(HtableTableMove *move)
 	find_index_obstacles(move);
 	find_incompatible_stored_queries(move);
 	find_oid_based_partition_bound(move);
-	find_large_object_columns(move);
+	if (!move->is_concurrent)
+	{
+		htable_move_find_large_object_columns(move);
+		if (OidIsValid(htable_move_log_of(move->relid)))
+			add_reason_to_refuse_move(move, "Its concurrent move is unfinished. Resume that, or call "
+									  "htable_move_abandon().");
+	}
 	find_mirror_obstacles(move);
 }
 

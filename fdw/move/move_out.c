@@ -6,6 +6,8 @@
  * short-lived foreign table with the same columns, so that no trigger fires, and no default, generated column or NOT
  * VALID constraint is evaluated.  They are written immediately, not at COMMIT: the HBase table is new, and the rows
  * must be read back before the local ones are given up.
+ *
+ * A concurrent move takes the same steps in several transactions.
  */
 #include "table_move.h"
 
@@ -24,6 +26,9 @@
 #include "utils/snapmgr.h"
 
 PG_FUNCTION_INFO_V1(htable_move);
+
+/* Blocks from which a concurrent move takes the split keys.  Region sizes then differ by about 5%. */
+#define SAMPLED_BLOCKS_PER_REGION	400
 
 /* ---- the row key ---- */
 
@@ -200,40 +205,65 @@ set_foreign_column_options(HtableTableMove *move, HtableMoveDeclaration *declara
 	table_close(rel, NoLock);
 }
 
-static void
-set_foreign_table_options(const HtableTableMove *move, HtableMoveDeclaration *declaration, const char *table_name,
-						  const char *definition)
+static char *
+row_marker(const HtableTableMove *move)
 {
-	char	   *marker = "_";
+	char	   *qualifier = "_";
+
+	while (get_attnum(move->relid, qualifier) != InvalidAttrNumber)
+		qualifier = psprintf("%s_", qualifier);
+	return psprintf("%s:%s", HTABLE_MOVE_FAMILY, qualifier);
+}
+
+List *
+htable_move_table_options(const HtableTableMove *move, const char *table_name, const char *definition)
+{
 	List	   *options = NIL;
 
-	while (get_attnum(move->relid, marker) != InvalidAttrNumber)
-		marker = psprintf("%s_", marker);
-	marker = psprintf("%s:%s", HTABLE_MOVE_FAMILY, marker);
-	if (move->packs)
-		htable_move_pack_columns(move, declaration, marker);
 	options = htable_move_append_option(options, "table_name", table_name);
 	options = htable_move_append_option(options, "family", HTABLE_MOVE_FAMILY);
 	options = htable_move_append_option(options, "encoding", htable_encoding_name(HTABLE_ENCODING_POSTGRES));
 	options = htable_move_append_option(options, "key", htable_move_column_names(move->relid, move->key));
-	options = htable_move_append_option(options, "row_marker", marker);
+	options = htable_move_append_option(options, "row_marker", row_marker(move));
 	options = htable_move_append_option(options, "write_mode", "transaction");
-	declaration->options = htable_move_append_option(options, "local_definition", definition);
+	return htable_move_append_option(options, "local_definition", definition);
+}
+
+HtableMoveDeclaration
+htable_move_declare(HtableTableMove *move, HtableConnection *connection, const char *table_name, const char *definition)
+{
+	HtableMoveDeclaration declaration = {pstrdup(htable_session_server_name(connection))};
+
+	move->packs = htable_session_options(connection)->move_layout == HTABLE_LAYOUT_PACKED;
+	set_foreign_column_options(move, &declaration);
+	if (move->packs)
+		htable_move_pack_columns(move, &declaration, row_marker(move));
+	declaration.options = htable_move_table_options(move, table_name, definition);
+	return declaration;
 }
 
 /* ---- the rows ---- */
 
-static ArrayType *
-choose_region_split_keys(const HtableTableMove *move, Oid load_table)
+int64
+htable_move_local_bytes(const HtableTableMove *move, bool with_indexes)
 {
-	int64		bytes = strtoi64(linitial(htable_move_run_sql(move, "SELECT pg_table_size($1)")), NULL, 10);
-	int			regions = htable_regions_for_new_table(bytes);
-	char	   *query = psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, move->key),
-								 move->qualified);
+	return strtoi64(linitial(htable_move_run_sql(move, "SELECT %s($1)",
+												 with_indexes ? "pg_total_relation_size" : "pg_table_size")), NULL, 10);
+}
+
+ArrayType *
+htable_move_choose_split_keys(const HtableTableMove *move, Oid load_table)
+{
+	int			regions = htable_regions_for_new_table(htable_move_local_bytes(move, false));
+	const char *sample = !move->is_concurrent ? "" :
+		psprintf("TABLESAMPLE SYSTEM (least(100, 100.0 * %d * %d / (pg_relation_size(%u) + 1)))",
+				 regions * SAMPLED_BLOCKS_PER_REGION, BLCKSZ, move->relid);
+	char	   *query = psprintf("SELECT %s FROM ONLY %s %s", htable_move_column_names(move->relid, move->key),
+								 move->qualified, sample);
 	Datum		keys;
 
 	/*
-	 * Run the query for split keys even for a single region: it encodes every key, so a key that is too long fails
+	 * Run the query for split keys even for a single region: it encodes the keys, so a key that is too long fails
 	 * before HBase is changed.
 	 */
 	PushActiveSnapshot(GetLatestSnapshot());
@@ -243,8 +273,8 @@ choose_region_split_keys(const HtableTableMove *move, Oid load_table)
 	return DatumGetArrayTypeP(keys);
 }
 
-static void
-copy_rows_to_hbase(const HtableTableMove *move, HtableConnection *connection, Oid load_table)
+void
+htable_move_copy_rows(const HtableTableMove *move, HtableConnection *connection, Oid load_table, const char *condition)
 {
 	const char *columns = htable_move_column_names(move->relid, htable_move_stored_columns(move->relid));
 	const HtableMapping *mapping = htable_mapping_make(load_table);
@@ -253,9 +283,8 @@ copy_rows_to_hbase(const HtableTableMove *move, HtableConnection *connection, Oi
 
 	htable_migrate_set_option(load_table, 0, "write_mode", in_bulk ? "bulk" : "through");
 	htable_migrate_set_option(load_table, 0, "insert_mode", "upsert");
-	htable_move_run_sql(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s",
-						quote_qualified_identifier(get_namespace_name(get_rel_namespace(load_table)),
-												   get_rel_name(load_table)), columns, columns, move->qualified);
+	htable_move_run_sql(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s WHERE %s", htable_key_table_sql(load_table),
+						columns, columns, move->qualified, condition);
 	if (in_bulk)
 		htable_bulk_load_now(mapping->serverid, mapping->table_name);
 	htable_sizes_forget(connection, mapping->table_name);
@@ -264,42 +293,37 @@ copy_rows_to_hbase(const HtableTableMove *move, HtableConnection *connection, Oi
 		htable_session_forget_left_rows();
 }
 
-/* Returns the number of rows and a checksum of their text, as pg_dump would write it. */
-static char *
-count_and_checksum_rows(const HtableTableMove *move)
+char *
+htable_move_checksum(const HtableTableMove *move, Oid relid, Snapshot snapshot)
 {
-	/* Use the caller's search_path, since reading a foreign table runs the constraints of its domains. */
-	int			level = htable_move_use_search_path(move);
-	List	   *summary =
-		htable_move_run_sql(move, "SELECT pg_catalog.format('%%s rows with the checksum %%s', pg_catalog.count(*), "
-							"coalesce(pg_catalog.sum("
-							"pg_catalog.hashtextextended(ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
-							htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)),
-							move->qualified);
+	const char *columns = htable_move_column_names(relid, htable_move_stored_columns(move->relid));
 
-	AtEOXact_GUC(false, level);
-	return linitial(summary);
+	htable_move_run_in_snapshot(move, snapshot,
+								psprintf("SELECT pg_catalog.format('%%s rows with the checksum %%s', "
+										 "pg_catalog.count(*), coalesce(pg_catalog.sum(pg_catalog.hashtextextended("
+										 "ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
+										 columns, htable_key_table_sql(relid)));
+	return SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
 }
 
-static void
-verify_moved_rows(const HtableTableMove *move, const char *expected)
+void
+htable_move_verify_rows(const HtableTableMove *move, Oid foreign_table, const char *expected)
 {
-	const char *found;
+	const char *found = htable_move_checksum(move, foreign_table, NULL);
 
-	htable_move_set_full_scan_options(move->relid, true);
-	found = count_and_checksum_rows(move);
-	htable_move_set_full_scan_options(move->relid, false);
 	if (strcmp(found, expected) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("HBase does not return the rows of table \"%s\"", move->relname),
-				 errdetail("The local table has %s, but HBase has %s.", expected, found)));
+				 errdetail("The local table has %s, but HBase has %s.", expected, found),
+				 move->is_concurrent ? errhint("A failover may have lost transactions, or another client may have "
+											   "written the HBase table. Abandon the move, and begin again.") : 0));
 }
 
 /* ---- indexes ---- */
 
-static void
-drop_local_indexes(const HtableTableMove *move)
+void
+htable_move_drop_local_indexes(const HtableTableMove *move)
 {
 	ListCell   *lc;
 
@@ -326,53 +350,50 @@ drop_local_indexes(const HtableTableMove *move)
 
 /* ---- the function ---- */
 
+/* A filled range hardly grows, and statements that prune it only at run time must not wait for HBase. */
+void
+htable_move_trust_statistics_of_range(const HtableTableMove *move)
+{
+	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0 "
+							"AND pg_get_expr(relpartbound, oid) ~ '^FOR VALUES FROM (?!.*MAXVALUE)'") != NIL)
+		htable_migrate_set_option(move->relid, 0, "use_remote_estimate", "false");
+}
+
 static void
 move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const char *hbase_table_name)
 {
-	HtableMoveDeclaration declaration = {.server_name = pstrdup(htable_session_server_name(connection))};
 	const char *table_name = htable_mapping_table_name(hbase_table_name);
 	ObjectAddress load_table = {RelationRelationId};
 	const char *definition = htable_move_table_settings_as_json(move);
-	int64		local_bytes = strtoi64(linitial(htable_move_run_sql(move, "SELECT pg_total_relation_size($1)")),
-									   NULL, 10);
+	int64		local_bytes = htable_move_local_bytes(move, true);
+	bool		replaces = htable_move_claim_table_name(connection, table_name);
+	HtableMoveDeclaration declaration;
 	const char *expected;
-	bool		replaces;
 
-	/* The move reads only the rows that it has written, and would fail only after it had written them all. */
-	(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "-1", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-							 true, 0, false);
-	htable_ddl_check_not_system(table_name);
-	htable_pending_refuse(get_foreign_server_oid(declaration.server_name, false), table_name, "move a table to");
-	replaces = htable_move_claim_table_name(connection, table_name);
 	if (move->key == NIL)
 		add_generated_key_column(move);
 	else
 		check_key_unique_and_not_null(move);
-	move->packs = htable_session_options(connection)->move_layout == HTABLE_LAYOUT_PACKED;
-	set_foreign_column_options(move, &declaration);
-	set_foreign_table_options(move, &declaration, hbase_table_name, definition);
+	declaration = htable_move_declare(move, connection, hbase_table_name, definition);
 
-	load_table.objectId = htable_move_create_staging_table(move->relid, &declaration);
+	load_table.objectId = htable_move_create_staging_table(move->relid, &declaration, get_rel_namespace(move->relid));
 	htable_move_create_hbase_table(connection, move, table_name, replaces,
-								   choose_region_split_keys(move, load_table.objectId));
+								   htable_move_choose_split_keys(move, load_table.objectId));
 	htable_progress_begin("writing to HBase");
-	copy_rows_to_hbase(move, connection, load_table.objectId);
+	htable_move_copy_rows(move, connection, load_table.objectId, "true");
 	performDeletion(&load_table, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 
 	htable_progress_begin("verifying");
-	expected = count_and_checksum_rows(move);
-	drop_local_indexes(move);
-	htable_move_make_foreign(move->relid, &declaration);
-	verify_moved_rows(move, expected);
-	if (move->packs)
-		htable_migrate_set_option(move->relid, 0, "exclusive", "true");
+	expected = htable_move_checksum(move, move->relid, NULL);
+	htable_move_drop_local_indexes(move);
+	htable_move_make_foreign(move->relid, &declaration, -1);
+	htable_move_set_full_scan_options(move->relid, true);
+	htable_move_verify_rows(move, move->relid, expected);
+	htable_move_set_full_scan_options(move->relid, false);
 	htable_progress_begin("building indexes and statistics");
 	htable_move_build_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
-	/* A filled range hardly grows, and statements that prune it only at run time must not wait for HBase. */
-	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0 "
-							"AND pg_get_expr(relpartbound, oid) ~ '^FOR VALUES FROM (?!.*MAXVALUE)'") != NIL)
-		htable_migrate_set_option(move->relid, 0, "use_remote_estimate", "false");
+	htable_move_trust_statistics_of_range(move);
 	htable_move_report_size(move, connection, local_bytes);
 }
 
@@ -418,6 +439,35 @@ check_server_usage_privilege(const HtableTableMove *move, const char *server_nam
 	}
 }
 
+/* The move reads only the rows that it has written, and would fail only after it had written them all. */
+void
+htable_move_waive_budget(void)
+{
+	(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "-1", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+							 true, 0, false);
+}
+
+void
+htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *key)
+{
+	check_relkind_is_movable(move);
+	check_server_usage_privilege(move, server_name);
+	htable_migrate_lock_type(get_rel_type_id(move->relid));
+	choose_row_key_columns(move, key);
+	htable_move_waive_budget();
+}
+
+void
+htable_move_check_table(HtableTableMove *move)
+{
+	HtableMoveDeclaration trial;
+
+	htable_move_lift_foreign_keys(move, true);
+	htable_move_find_obstacles(move);
+	set_foreign_column_options(move, &trial);
+	htable_move_raise_if_obstacles(move, psprintf("cannot move table \"%s\" to HBase", move->relname));
+}
+
 /*
  * SQL function htable_move(local_table, server, table_name, key, drop_indexes): turns a local table into a
  * foreign table, and moves its rows to HBase.
@@ -425,7 +475,6 @@ check_server_usage_privilege(const HtableTableMove *move, const char *server_nam
 Datum
 htable_move(PG_FUNCTION_ARGS)
 {
-	HtableMoveDeclaration trial;
 	HtableConnection *connection;
 	HtableTableMove *move;
 	const char *server_name;
@@ -436,16 +485,10 @@ htable_move(PG_FUNCTION_ARGS)
 				 errmsg("\"%s\" must not be NULL",
 						PG_ARGISNULL(0) ? "local_table" : PG_ARGISNULL(1) ? "server" : "drop_indexes")));
 	server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
-	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move()");
+	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move()", AccessExclusiveLock);
 	move->drops_indexes = PG_GETARG_BOOL(4);
-	check_relkind_is_movable(move);
-	check_server_usage_privilege(move, server_name);
-	htable_migrate_lock_type(get_rel_type_id(move->relid));
-	choose_row_key_columns(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
-	htable_move_lift_foreign_keys(move, true);
-	htable_move_find_obstacles(move);
-	set_foreign_column_options(move, &trial);
-	htable_move_raise_if_obstacles(move, psprintf("cannot move table \"%s\" to HBase", move->relname));
+	htable_move_prepare(move, server_name, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
+	htable_move_check_table(move);
 
 	connection = htable_ddl_acquire(server_name);
 	move_table_to_hbase(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));

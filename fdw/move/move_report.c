@@ -18,8 +18,8 @@
  * Warns of roles that have privileges on the table but no user mapping.  Privileges on a parent also reach the table,
  * and a group's user mapping does not serve its members.  A predefined role is named only if it is a grantee.
  */
-static void
-warn_of_missing_user_mappings(const HtableTableMove *move, const ForeignServer *server)
+void
+htable_move_warn_of_missing_user_mappings(const HtableTableMove *move, const ForeignServer *server)
 {
 	List	   *roles = htable_move_run_sql(move,
 											"WITH RECURSIVE up (oid) AS "
@@ -103,7 +103,7 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 		htable_warn_of_object_references(move->relid, lfirst_int(lc));
 	report_upserts_through_parent(move);
 	htable_move_report_foreign_keys(move, mapping);
-	warn_of_missing_user_mappings(move, GetForeignServer(mapping->serverid));
+	htable_move_warn_of_missing_user_mappings(move, GetForeignServer(mapping->serverid));
 }
 
 static char *

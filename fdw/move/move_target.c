@@ -12,6 +12,8 @@
  *
  * If COMMIT fails after it has changed the state, only this session knows that the table is unused.  It remembers the
  * attempt, so that it can repeat the call.
+ *
+ * The table of a concurrent move is "copying" in place of "loading", and so is never replaced (move_state.c).
  */
 #include "table_move.h"
 
@@ -22,8 +24,9 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-/* The two states that the attribute HTABLE_MOVE_ATTRIBUTE records. */
+/* The states that the attribute HTABLE_MOVE_ATTRIBUTE records. */
 #define MOVE_STATE_LOADING	"loading"
+#define MOVE_STATE_COPYING	"copying"
 #define MOVE_STATE_COMPLETE	"complete"
 
 /* One call of htable_move in the current transaction. */
@@ -53,19 +56,50 @@ database_and_table_identity(const char *hbase_name)
 	return psprintf(UINT64_FORMAT "/%u/%s", GetSystemIdentifier(), MyDatabaseId, hbase_name);
 }
 
+char *
+htable_move_concurrent_mark(const char *hbase_name, bool is_complete)
+{
+	return psprintf("%s %s", is_complete ? MOVE_STATE_COMPLETE : MOVE_STATE_COPYING,
+					database_and_table_identity(hbase_name));
+}
+
+uint64
+htable_move_random_number(void)
+{
+	uint64		number;
+
+	if (!pg_strong_random(&number, sizeof(number)))
+		ereport(ERROR, (errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate a random number")));
+	return number;
+}
+
 static rc_family_spec *
-family_spec_with_move_state(const char *state, const char *identity)
+family_spec_with_mark(const char *mark)
 {
 	rc_family_spec *family = palloc0(sizeof(rc_family_spec));
 	rc_attribute *attribute = palloc(sizeof(rc_attribute));
 
-	*attribute = (rc_attribute) {
-		htable_text_bytes(HTABLE_MOVE_ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))
-	};
+	*attribute = (rc_attribute) {htable_text_bytes(HTABLE_MOVE_ATTRIBUTE), htable_text_bytes(mark)};
 	family->name = htable_text_bytes(HTABLE_MOVE_FAMILY);
 	family->attributes = attribute;
 	family->nattributes = 1;
 	return family;
+}
+
+void
+htable_move_create_marked_table(HtableConnection *connection, const char *hbase_name, const char *mark,
+								ArrayType *split_keys)
+{
+	rc_family_spec *family = family_spec_with_mark(mark);
+
+	htable_family_use_server_compression(family, connection);
+	htable_ddl_create_table(connection, hbase_name, family, 1, split_keys);
+}
+
+void
+htable_move_change_mark(HtableConnection *connection, const char *hbase_name, const char *mark)
+{
+	htable_ddl_change_family(connection, hbase_name, RC_FAMILY_ALTER, family_spec_with_mark(mark));
 }
 
 static bool
@@ -104,12 +138,15 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_MOVE, MyDatabaseId, hash);
 	List	   *users;
 
+	htable_ddl_check_not_system(hbase_name);
+	htable_pending_refuse(htable_session_server(connection), hbase_name, "move a table to");
 	LockAcquire(&tag, ExclusiveLock, false, false);
 	mark = htable_family_attribute(connection, hbase_name, HTABLE_MOVE_ATTRIBUTE, true);
 	if (mark == NULL)
 		return false;
 	if (!is_left_by_failed_move(mark, hbase_name))
 		reason = has_prefix(mark, MOVE_STATE_COMPLETE) ? "An earlier move that reached its COMMIT has created it." :
+			has_prefix(mark, MOVE_STATE_COPYING) ? "A concurrent move has created it, and may still use it." :
 			"It was not left by a failed move of this database.";
 	else if ((users = htable_foreign_tables_naming(htable_session_server(connection), hbase_name)) != NIL)
 		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.",
@@ -130,25 +167,21 @@ htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMo
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	MoveAttempt *attempt = palloc0(sizeof(MoveAttempt));
-	rc_family_spec *family;
-	uint64		number;
 
-	if (!pg_strong_random(&number, sizeof(number)))
-		ereport(ERROR, (errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate a random number")));
 	attempt->relid = move->relid;
 	attempt->serverid = get_foreign_server_oid(htable_session_server_name(connection), false);
 	attempt->userid = move->owner;
 	attempt->hbase_name = pstrdup(hbase_name);
-	attempt->identity = psprintf("%s " UINT64_FORMAT, database_and_table_identity(hbase_name), number);
+	attempt->identity = psprintf("%s " UINT64_FORMAT, database_and_table_identity(hbase_name),
+								 htable_move_random_number());
 	attempt->subtransaction = GetCurrentSubTransactionId();
 	attempts = lappend(attempts, attempt);
 	MemoryContextSwitchTo(caller);
 
 	if (replaces)
 		htable_ddl_drop_table(connection, hbase_name, true);
-	family = family_spec_with_move_state(MOVE_STATE_LOADING, attempt->identity);
-	htable_family_use_server_compression(family, connection);
-	htable_ddl_create_table(connection, hbase_name, family, 1, split_keys);
+	htable_move_create_marked_table(connection, hbase_name, psprintf(MOVE_STATE_LOADING " %s", attempt->identity),
+									split_keys);
 }
 
 bool
@@ -204,8 +237,7 @@ mark_hbase_table_complete(HtableConnection *connection, MoveAttempt *attempt)
 	uncommitted_marks = lappend(uncommitted_marks, pstrdup(attempt->identity));
 	attempt->marking_complete = true;
 	MemoryContextSwitchTo(caller);
-	htable_ddl_change_family(connection, attempt->hbase_name, RC_FAMILY_ALTER,
-							 family_spec_with_move_state(MOVE_STATE_COMPLETE, attempt->identity));
+	htable_move_change_mark(connection, attempt->hbase_name, psprintf(MOVE_STATE_COMPLETE " %s", attempt->identity));
 }
 
 static void

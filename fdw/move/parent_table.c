@@ -72,7 +72,7 @@ htable_add_parent(PG_FUNCTION_ARGS)
 
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("the foreign table must not be null")));
-	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_add_parent()");
+	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_add_parent()", AccessExclusiveLock);
 	mapping = htable_ddl_readable(move->relid);
 	if ((obstacle = htable_why_row_key_is_no_primary_key(mapping)) != NULL)
 		move->obstacles = list_make1(pstrdup(obstacle));
@@ -106,7 +106,7 @@ htable_add_parent(PG_FUNCTION_ARGS)
 Datum
 htable_remove_parent(PG_FUNCTION_ARGS)
 {
-	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_remove_parent()");
+	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_remove_parent()", AccessExclusiveLock);
 	Oid			partition = get_default_partition_oid(move->relid);
 	const char *added;
 

@@ -9,15 +9,17 @@
  * The rows are written and verified during the call.  PostgreSQL removes the local files only at COMMIT, so until then
  * an error or ROLLBACK leaves the local table as it was.
  *
- * Read move_out.c first, then move_kind.c and move_target.c.  parent_table.c uses the same machinery to put a parent
- * with a primary key over a foreign table.
+ * Read move_out.c first, then move_kind.c and move_target.c.  concurrent_move.h describes the move of a table that
+ * stays in use.  parent_table.c uses the same machinery to put a parent with a primary key over a foreign table.
  */
 #ifndef HTABLE_TABLE_MOVE_H
 #define HTABLE_TABLE_MOVE_H
 
 #include "fdw/references/references.h"
 
+#include "catalog/pg_namespace.h"
 #include "executor/spi.h"
+#include "utils/lsyscache.h"
 
 /* State of a call of htable_move or htable_move_back.  The relation is locked but closed, since its relkind changes. */
 typedef struct HtableTableMove
@@ -37,12 +39,27 @@ typedef struct HtableTableMove
 	List	   *foreign_keys;	/* The HtableForeignKeys that have been dropped for the duration of the call. */
 	bool		has_added_parent;	/* htable_move_back: the table is the partition of htable_add_parent. */
 
-	/* Only htable_move uses the following fields. */
+	/* Only moves to HBase use the following fields. */
 	List	   *key;			/* Numbers of the row key's columns; NIL while a key column has yet to be generated. */
 	Oid			key_index;		/* The unique index that the row key replaces, with its constraint; or InvalidOid. */
 	bool		drops_indexes;
 	bool		packs;			/* The server has move_layout "packed". */
+	bool		is_concurrent;	/* This is one step of htable_move_concurrently. */
+	bool		only_checks;	/* The step looks for obstacles without exclusive locks, and drops no foreign key. */
 } HtableTableMove;
+
+/* The name of a concurrent move's log, in pg_catalog, is this prefix and the table's OID. */
+#define HTABLE_MOVE_LOG_PREFIX	"htable_move_log_"
+
+/* Returns the log of the table's unfinished concurrent move, or InvalidOid. */
+static inline Oid
+htable_move_log_of(Oid relid)
+{
+	char		name[NAMEDATALEN];
+
+	snprintf(name, sizeof(name), HTABLE_MOVE_LOG_PREFIX "%u", relid);
+	return get_relname_relid(name, PG_CATALOG_NAMESPACE);
+}
 
 /* SQL condition on a row of pg_index: a row key with the same columns can replace this index. */
 #define HTABLE_SQL_INDEX_FITS_ROW_KEY \
@@ -63,10 +80,10 @@ extern void htable_move_report_foreign_keys(const HtableTableMove *move, const H
 /* ---- move_call.c: code shared by htable_move and htable_move_back ---- */
 
 /*
- * Locks the table exclusively, connects to SPI, switches to the table's owner, and overrides the settings that could
- * affect results.  Errors: 25006, 42P01, 42501, 55006.
+ * Locks the table, connects to SPI, switches to the table's owner, and overrides the settings that could affect
+ * results.  Errors: 25006, 42P01, 42501, 55006.
  */
-extern HtableTableMove *htable_move_lock_and_begin(Oid relid, const char *function);
+extern HtableTableMove *htable_move_lock_and_begin(Oid relid, const char *function, LOCKMODE mode);
 extern void htable_move_end_call(HtableTableMove *move);
 
 /*
@@ -74,6 +91,12 @@ extern void htable_move_end_call(HtableTableMove *move);
  * Returns the first column's non-null values as strings.
  */
 extern List *htable_move_run_sql(const HtableTableMove *move, const char *format,...) pg_attribute_printf(2, 3);
+
+/*
+ * Runs a statement in the call's SPI connection, with this snapshot or, if that is NULL, with the latest.  It has the
+ * caller's search_path, which the constraints of domains may need, so all its names must be qualified.
+ */
+extern void htable_move_run_in_snapshot(const HtableTableMove *move, Snapshot snapshot, const char *statement);
 
 /* Sets search_path to pg_catalog plus the caller's, for user-defined functions.  Pass the result to AtEOXact_GUC. */
 extern int	htable_move_use_search_path(const HtableTableMove *move);
@@ -102,7 +125,13 @@ extern bool htable_move_may_use_tablespace(const HtableTableMove *move, const ch
 extern void htable_move_find_obstacles(HtableTableMove *move);
 extern void htable_move_back_find_obstacles(HtableTableMove *move);
 
-/* Likewise for adding or removing a parent.  `schema` is that of the extension, quoted. */
+/* This part of htable_move_find_obstacles reads the rows, so a concurrent move calls it apart from the rest. */
+extern void htable_move_find_large_object_columns(HtableTableMove *move);
+
+/* Sets move->indexes to those that the table can keep.  Returns their OIDs and `key_index`, separated by commas. */
+extern char *htable_move_keep_indexes(HtableTableMove *move, Oid key_index);
+
+/* Finds the obstacles to adding or removing a parent.  `schema` is that of the extension, quoted. */
 extern void htable_parent_find_obstacles(HtableTableMove *move, const char *schema);
 
 /* Records that a column's type prevents the move, and suggests changing the type to text. */
@@ -122,8 +151,10 @@ extern void htable_move_set_parent_index(Oid indexid, Oid parent_index);
 /* Adds a local index to move->indexes, or returns why HBase cannot have it. */
 extern const char *htable_move_keep_index(HtableTableMove *move, Oid indexid);
 
-/* Create move->indexes on the foreign table, and on the local one. */
+/* Makes the foreign table exclusive if it must be, and gives it move->indexes.  Those without an ID are built. */
 extern void htable_move_build_indexes(const HtableTableMove *move);
+
+/* Creates move->indexes on the local table. */
 extern void htable_move_restore_indexes(const HtableTableMove *move);
 
 /* ---- move_report.c ---- */
@@ -133,6 +164,9 @@ extern void htable_move_report_size(const HtableTableMove *move, HtableConnectio
 
 /* Gives notices and warnings about how the moved table behaves differently from the local one. */
 extern void htable_move_report_behavior_changes(const HtableTableMove *move);
+
+/* A concurrent move also gives this one at its beginning, while there is time to act. */
+extern void htable_move_warn_of_missing_user_mappings(const HtableTableMove *move, const ForeignServer *server);
 
 /* ---- move_definition.c: the option local_definition ---- */
 
@@ -168,14 +202,44 @@ typedef struct HtableMoveDeclaration
 	int			natts;
 } HtableMoveDeclaration;
 
-/* Makes a foreign table with the columns of a local one, but without its constraints, defaults and triggers. */
-extern Oid	htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declaration);
+/* Makes a foreign table with a local one's columns and their numbers, but no constraints, defaults or triggers. */
+extern Oid	htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declaration, Oid schema);
 
-/* Turns a local table without indexes into a foreign table.  Its files are removed at COMMIT. */
-extern void htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration);
+/* Turns a local table without indexes into a foreign table with `rows` as reltuples.  COMMIT removes its files. */
+extern void htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration, double rows);
 
 /* Turns a foreign table into an empty local table. */
 extern void htable_move_make_local(Oid relid);
+
+/* ---- move_out.c: the steps of a move to HBase, in their order ---- */
+
+/* Checks the relkind and the privileges on the server, and chooses the row key.  `key` may be NULL. */
+extern void htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *key);
+
+/* Lifts htable_fdw.examined_rows_limit until the call ends.  htable_move_prepare includes this. */
+extern void htable_move_waive_budget(void);
+
+/* Drops the foreign keys for the duration of the call, and raises 0A000 if the table has obstacles. */
+extern void htable_move_check_table(HtableTableMove *move);
+
+/* Sets move->packs, and returns all options of the foreign table.  `definition` is its local_definition. */
+extern HtableMoveDeclaration htable_move_declare(HtableTableMove *move, HtableConnection *connection,
+												 const char *table_name, const char *definition);
+extern List *htable_move_table_options(const HtableTableMove *move, const char *table_name, const char *definition);
+extern int64 htable_move_local_bytes(const HtableTableMove *move, bool with_indexes);
+extern ArrayType *htable_move_choose_split_keys(const HtableTableMove *move, Oid load_table);
+
+/* Writes the rows that satisfy the condition at once, and leaves the options of that write on the load table. */
+extern void htable_move_copy_rows(const HtableTableMove *move, HtableConnection *connection, Oid load_table,
+								  const char *condition);
+
+/* Returns a phrase that begins with the number of rows, and has a checksum of their text.  `snapshot` may be NULL. */
+extern char *htable_move_checksum(const HtableTableMove *move, Oid relid, Snapshot snapshot);
+
+/* Raises XX001 unless the foreign table has this result of htable_move_checksum. */
+extern void htable_move_verify_rows(const HtableTableMove *move, Oid foreign_table, const char *expected);
+extern void htable_move_drop_local_indexes(const HtableTableMove *move);
+extern void htable_move_trust_statistics_of_range(const HtableTableMove *move);
 
 /* ---- move_plans.c ---- */
 
@@ -209,6 +273,15 @@ extern bool htable_move_claim_table_name(HtableConnection *connection, const cha
 /* Creates the HBase table after htable_move_claim_table_name, marked as "loading".  COMMIT marks it as "complete". */
 extern void htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMove *move,
 										   const char *table_name, bool replaces, ArrayType *split_keys);
+
+/* Returns the beginning of a concurrent move's mark: its state, this database and the table's name. */
+extern char *htable_move_concurrent_mark(const char *table_name, bool is_complete);
+extern uint64 htable_move_random_number(void);
+
+/* A change of the mark reopens the table's regions. */
+extern void htable_move_create_marked_table(HtableConnection *connection, const char *table_name, const char *mark,
+											ArrayType *split_keys);
+extern void htable_move_change_mark(HtableConnection *connection, const char *table_name, const char *mark);
 
 /* Has the current subtransaction moved the relation to this HBase table?  A rollback then restores the local rows. */
 extern bool htable_move_is_uncommitted(Oid relid, const char *table_name);

@@ -192,6 +192,17 @@ comparison_sql(KeyColumn column)
 					get_opname(equals));
 }
 
+char *
+htable_key_join_sql(const HtableKeyEnd *end, const char *alias)
+{
+	char	   *sql = "";
+
+	for (int i = 0; i < list_length(end->columns); i++)
+		sql = psprintf("%s%s%s %s", sql, i > 0 ? " AND " : "", comparison_sql(column_of(end, i)),
+					   operand_sql(alias, column_of(end, i)));
+	return sql;
+}
+
 /* Returns the condition that a row of "t" has one of `nrows` sets of parameters. */
 static char *
 condition_sql(const HtableKeyEnd *end, int nrows)

@@ -94,6 +94,9 @@ typedef struct HtableKeyTrigger
 /* Returns NULL if the trigger has been dropped, or its key has no referring table.  Raises 55000 for other gaps. */
 extern HtableKeyTrigger *htable_key_trigger(Oid trigger);
 
+/* Returns the condition that "t" and `alias` are equal in these columns.  No search_path affects its meaning. */
+extern char *htable_key_join_sql(const HtableKeyEnd *end, const char *alias);
+
 /* Appends the values of these columns in the form that the next two functions take.  Equal bytes mean equal values. */
 extern void htable_serialize_key_values(StringInfo into, TupleTableSlot *slot, const List *attnums);
 

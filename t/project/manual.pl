@@ -44,8 +44,8 @@ my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix 
 	import => ['visit'],
 	queries => ['sale'], tables => [qw(visitor reading point trace)], transactions => [qw(counter person stock)]);
 my %CREATES = (README => ['book'], clients => ['novel'], indexes => ['member'], 'foreign-keys' => [qw(feed entry)],
-	loading => ['reading'], migrations => [qw(orders iot:reading event_2025_12 event_2026_12)],
-	transactions => ['account'], functions => [qw(customer invoice crm:contact)]);
+	loading => ['reading'], migrations => [qw(orders payment iot:reading event_2025_12 event_2026_12)],
+	transactions => ['account'], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (

@@ -115,6 +115,9 @@ step('an upsert beside a moved partition', owner => '1,2; 11,2',
 	'INSERT INTO visit VALUES (1), (11)', q{SELECT ext.htable_move('old', 'hbase')},
 	'INSERT INTO visit VALUES (1), (11) ON CONFLICT (id) DO UPDATE SET n = visit.n + 1 RETURNING *');
 
+step('a concurrent move', owner => '1,3; 11,3', q{CALL ext.htable_move_concurrently('recent', 'hbase')},
+	'UPDATE visit SET n = n + 1 RETURNING *');
+
 step('a cascade', owner => '1001; 502', 'UPDATE event SET id = 502 WHERE id = 2', 'TABLE remark');
 
 # ---- copies ----

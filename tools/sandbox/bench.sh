@@ -60,7 +60,7 @@ bench_main() {
         HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage up
         eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
     fi
-    case ${1:-} in --mirror | --snapshot | --storage | --bulk | --keys | --layouts | --records | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
+    case ${1:-} in --mirror | --snapshot | --storage | --bulk | --keys | --layouts | --move | --records | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
 }
 

@@ -6,6 +6,8 @@ CREATE TABLE event_2026_12 PARTITION OF event FOR VALUES FROM ('2026-12-01') TO 
 INSERT INTO event VALUES ('2025-12-01', 1, 'old'), ('2026-12-31', 1, 'first');
 SELECT htable_move('event_2025_12', 'hbase');
 CREATE TABLE reading (sensor int, at timestamptz, value float8);
+CREATE TABLE payment (id bigint PRIMARY KEY, token uuid);
+INSERT INTO payment SELECT generate_series(1, 12000);
 
 -- before: ADD born
 SELECT note = 'first' AS holds FROM orders;
@@ -19,3 +21,4 @@ CREATE FOREIGN TABLE cold (id bigint, note text) SERVER hbase OPTIONS (family 'd
 
 -- at the end
 SELECT views = 7 AND token IS NOT NULL AS holds FROM t;
+SELECT count(DISTINCT token) = 12000 AS holds FROM payment;

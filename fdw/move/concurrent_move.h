@@ -1,0 +1,142 @@
+/*
+ * concurrent_move.h
+ *		htable_move_concurrently moves a table that stays in use, in steps that each commit.
+ *
+ * The rows go into the "copy", a foreign table that only these steps write.  A trigger records the key of each changed
+ * row in the "log".  Once all blocks are copied, the rows whose keys are not in the log are equal in both tables.  So
+ * applying the whole log under one snapshot makes the copy equal to that snapshot: its unique indexes hold, and it can
+ * be verified without a lock.  Only the "switch" locks the table, to apply the last keys and change the relkind.
+ *
+ * Both relations are in pg_catalog, which pg_dump, pg_upgrade and GRANT ON ALL TABLES of a user's schema leave out.
+ * The trigger depends on the log, the log on the copy, and the copy on the table and the foreign server.
+ *
+ * Read move_log.c first, then move_state.c and move_concurrently.c.
+ */
+#ifndef HTABLE_CONCURRENT_MOVE_H
+#define HTABLE_CONCURRENT_MOVE_H
+
+#include "table_move.h"
+
+#include "storage/lock.h"
+
+/* ---- move_log.c ---- */
+
+extern void htable_move_create_log(const HtableTableMove *move, Oid copy);
+
+/* These create and drop the trigger, and wait for the lock that this needs. */
+extern void htable_move_start_logging(const HtableTableMove *move);
+extern void htable_move_stop_logging(Oid relid);
+
+/* Returns the table's trigger, or InvalidOid. */
+extern Oid	htable_move_trigger_of(Oid relid);
+
+/* Returns the number of keys in a locked log.  A key counts once for each change of its row. */
+extern int64 htable_move_count_keys(Oid log);
+
+/*
+ * Removes up to `limit` keys from the log, and gives the copy the rows that they have in the snapshot.  Returns the
+ * number of keys that the log had.  If that exceeds the limit and `allows_part` is false, the copy is not changed, and
+ * the caller must roll back.
+ */
+extern int64 htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, int64 limit,
+								   bool allows_part);
+
+/* ---- move_state.c ---- */
+
+/* The numbers are stored. */
+typedef enum HtableMovePhase
+{
+	HTABLE_MOVE_CREATE,			/* The trigger does not exist yet. */
+	HTABLE_MOVE_COPY,
+	HTABLE_MOVE_CATCH_UP,
+	HTABLE_MOVE_INDEX,
+	HTABLE_MOVE_VERIFY,
+	HTABLE_MOVE_SWITCH
+} HtableMovePhase;
+
+extern const char *const htable_move_phase_names[];
+
+#define HTABLE_MOVE_FINGERPRINTS	3
+
+/* What a move keeps between calls. */
+typedef struct HtableMoveState
+{
+	Oid			relid;
+	Oid			copy;
+	HtableMovePhase phase;
+	int			percent_done;
+	BlockNumber blocks_done;	/* At most `blocks`. */
+	BlockNumber blocks;			/* The table's size when the trigger was created.  Later blocks have only logged rows. */
+	int64		fingerprints[HTABLE_MOVE_FINGERPRINTS];
+
+	/* These tell the move from its image in a copy of the database. */
+	Oid			database;
+	int64		started_at;		/* In ms since 1970. */
+	uint64		attempt;		/* A random number, which is also in the HBase table's mark. */
+	TimeLineID	timeline;		/* That of the server which has begun the move, or taken it over. */
+	uint64		takeover;		/* A random number in the mark, which changes with `timeline`. */
+	bool		is_completing;	/* This server may have marked the HBase table as complete. */
+} HtableMoveState;
+
+/* Returns false if the table has no unfinished move. */
+extern bool htable_move_load_state(Oid relid, HtableMoveState *state);
+extern void htable_move_store_state(const HtableMoveState *state);
+
+/* Returns the copy's option table_name. */
+extern char *htable_move_table_name(const HtableMoveState *state);
+
+/* Records what htable_move_why_cannot_resume compares. */
+extern void htable_move_take_fingerprints(HtableMoveState *state);
+
+/* Returns why the move cannot go on, as far as the catalogs show, or NULL. */
+extern const char *htable_move_why_cannot_resume(const HtableMoveState *state);
+
+/* Is this a restored or copied database, whose original may still need the HBase table? */
+extern bool htable_move_is_inherited(const HtableMoveState *state);
+
+/* Returns the mark of the move's HBase table.  Without `with_takeover` it is only the beginning. */
+extern char *htable_move_expected_mark(const HtableMoveState *state, const char *table_name, bool is_complete,
+									   bool with_takeover);
+
+/* Does this mark show that the HBase table belongs to the move, on this server? */
+extern bool htable_move_owns_mark(const HtableMoveState *state, const char *table_name, const char *mark);
+
+/* ---- move_locks.c: transactions and locks ---- */
+
+/* Locks of a step that must not hold up the application. */
+typedef struct HtableMoveLocks
+{
+	List	   *tables;			/* OIDs, in the order of the first attempt. */
+	LOCKMODE	mode;
+	int			failures;
+} HtableMoveLocks;
+
+/*
+ * Begins a procedure whose first argument is the table, and returns that.  It connects to SPI, commits, and keeps other
+ * calls for the table out until the procedure ends or fails.  Errors: 22004, 25001, 25006, 42501, 55006.
+ */
+extern Oid	htable_move_begin_procedure(FunctionCallInfo fcinfo, const char *name);
+extern void htable_move_end_procedure(Oid relid);
+
+/* Commits, and begins a READ COMMITTED transaction. */
+extern void htable_move_commit(void);
+
+/* Calls `work` in a subtransaction.  Any error but a cancel becomes a warning with this hint. */
+extern void htable_move_attempt_or_warn(bool (*work) (void *), void *arg, const char *hint);
+
+/*
+ * Keeps DDL and VACUUM away from a table, and with `with_related` from all that its switch must lock.  Returns these
+ * tables.  It may wait long, but holds up no query.  The transaction must have no snapshot.
+ */
+extern List *htable_move_exclude_maintenance(Oid relid, bool with_related);
+
+/*
+ * Takes the locks, and calls `work` with a short lock_timeout.  If a lock is not granted in time, or if `work` returns
+ * false, everything is rolled back, and the result is false.
+ */
+extern bool htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg);
+
+/* Waits, without queuing for a lock, for the transactions that now conflict.  The transaction must be new. */
+extern void htable_move_await_lock_holders(const HtableMoveLocks *locks);
+
+#endif							/* HTABLE_CONCURRENT_MOVE_H */

@@ -1,0 +1,117 @@
+/*
+ * move_abandon.c
+ *		htable_move_abandon: gives up a concurrent move.
+ *
+ * The trigger goes first, in a transaction that does not need HBase.  The HBase tables are dropped only if the mark
+ * shows that they belong to the move on this server, since a copy of the database has the same state as its original.
+ */
+#include "concurrent_move.h"
+
+#include "fdw/redo/redo.h"
+
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "storage/lmgr.h"
+
+PG_FUNCTION_INFO_V1(htable_move_abandon);
+
+#define PROCEDURE_NAME	"htable_move_abandon()"
+
+typedef struct AbandonedMove
+{
+	HtableMoveState state;
+	char	   *server_name;
+	const char *hbase_name;
+	char	   *hint;			/* How to drop the HBase table by hand. */
+} AbandonedMove;
+
+static bool
+drop_trigger(void *relid)
+{
+	htable_move_stop_logging(*(Oid *) relid);
+	return true;
+}
+
+static void
+stop_logging(Oid relid)
+{
+	HtableMoveLocks locks = {.mode = AccessExclusiveLock};
+
+	for (;;)
+	{
+		bool		is_stopped;
+
+		locks.tables = htable_move_exclude_maintenance(relid, false);
+		(void) htable_check_caller_owns_table(relid);
+		is_stopped = !OidIsValid(htable_move_trigger_of(relid)) || htable_move_try_locked(&locks, drop_trigger, &relid);
+		htable_move_commit();
+		if (is_stopped)
+			return;
+		htable_move_await_lock_holders(&locks);
+	}
+}
+
+/* The indexes include those of interrupted builds, which the copy does not name. */
+static bool
+drop_hbase_tables(void *arg)
+{
+	const AbandonedMove *move = arg;
+	HtableConnection *connection = htable_ddl_acquire(move->server_name);
+	const char *mark = htable_family_attribute(connection, move->hbase_name, HTABLE_MOVE_ATTRIBUTE, true);
+	ListCell   *lc;
+
+	if (htable_move_owns_mark(&move->state, move->hbase_name, mark) &&
+		htable_foreign_tables_naming(htable_session_server(connection), move->hbase_name) == NIL)
+	{
+		htable_redo_before_write(move->hbase_name, (rc_bytes) {0});
+		foreach(lc, htable_unused_index_tables(connection))
+		{
+			const char *name = lfirst(lc);
+
+			if (strcmp(pnstrdup(name, strrchr(name, '.') - name), move->hbase_name) == 0)
+				htable_ddl_drop_table(connection, name, true);
+		}
+		htable_ddl_drop_table(connection, move->hbase_name, true);
+	}
+	else if (mark != NULL)
+		ereport(WARNING,
+				(errmsg("HBase table \"%s\" is left in place", htable_host_text(move->hbase_name)),
+				 errdetail("Another server or another foreign table may be using it."), errhint("%s", move->hint)));
+	htable_session_release_owned(connection);
+	return true;
+}
+
+/* SQL procedure htable_move_abandon(local_table). */
+Datum
+htable_move_abandon(PG_FUNCTION_ARGS)
+{
+	Oid			relid = htable_move_begin_procedure(fcinfo, PROCEDURE_NAME);
+	AbandonedMove abandoned;
+	HtableTableMove *move;
+
+	stop_logging(relid);
+	move = htable_move_lock_and_begin(relid, PROCEDURE_NAME, AccessShareLock);
+	if (!htable_move_load_state(relid, &abandoned.state))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("table \"%s\" has no unfinished move", move->relname)));
+	/* The application's DDL must not wait while HBase drops the tables. */
+	UnlockRelationOid(relid, AccessShareLock);
+	LockRelationOid(abandoned.state.copy, AccessExclusiveLock);
+	abandoned.server_name = GetForeignServer(GetForeignServerIdByRelId(abandoned.state.copy))->servername;
+	abandoned.hbase_name = htable_mapping_table_name(htable_move_table_name(&abandoned.state));
+	abandoned.hint = psprintf("If nothing uses the HBase table, drop it, and those that htable_indexes lists as "
+							  "unused: %s", htable_drop_table_statement(abandoned.server_name, abandoned.hbase_name));
+	performDeletion(&(ObjectAddress) {RelationRelationId, abandoned.state.copy}, DROP_CASCADE,
+					PERFORM_DELETION_INTERNAL);
+	CommandCounterIncrement();
+	if (htable_move_is_inherited(&abandoned.state))
+		ereport(NOTICE,
+				(errmsg("HBase table \"%s\" is left in place", htable_host_text(abandoned.hbase_name)),
+				 errdetail("It belongs to the database of which this one is a copy.")));
+	else
+		htable_move_attempt_or_warn(drop_hbase_tables, &abandoned, abandoned.hint);
+	htable_move_end_call(move);
+	htable_move_end_procedure(relid);
+	PG_RETURN_VOID();
+}
