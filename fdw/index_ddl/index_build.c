@@ -426,7 +426,7 @@ htable_index_drop(Oid relid, const char *name, bool concurrently)
 	htable_release_index_table(relid, index);
 }
 
-/* An index that is rebuilt stays in use until the new one takes its name. */
+/* An index that is rebuilt stays in use until the new one takes its name.  DROP INDEX can remove a leftover. */
 static void
 build_concurrently(Oid relid, HtableIndexDefinition *index, HtableIndexDefinition *old)
 {
@@ -434,7 +434,10 @@ build_concurrently(Oid relid, HtableIndexDefinition *index, HtableIndexDefinitio
 
 	unfinished.is_invalid = true;
 	if (old != NULL)
+	{
 		unfinished.name = htable_choose_index_name(relid, index, "ccnew");
+		unfinished.is_constraint = old->is_constraint = false;
+	}
 	htable_index_store(relid, unfinished.name, &unfinished);
 	commit_and_wait(relid, ShareLock);
 	scan_table(relid, index, PASS_FILL);

@@ -33,13 +33,14 @@ extern Oid	htable_move_trigger_of(Oid relid);
 /* Returns the number of keys in a locked log.  A key counts once for each change of its row. */
 extern int64 htable_move_count_keys(Oid log);
 
+/* If not, applying any key takes a scan of the copy. */
+extern bool htable_move_can_look_up_keys(Oid copy);
+
 /*
  * Removes up to `limit` keys from the log, and gives the copy the rows that they have in the snapshot.  Returns the
- * number of keys that the log had.  If that exceeds the limit and `allows_part` is false, the copy is not changed, and
- * the caller must roll back.
+ * number of keys that the log had.
  */
-extern int64 htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, int64 limit,
-								   bool allows_part);
+extern int64 htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, int64 limit);
 
 /* ---- move_state.c ---- */
 
@@ -101,6 +102,9 @@ extern char *htable_move_expected_mark(const HtableMoveState *state, const char 
 /* Does this mark show that the HBase table belongs to the move, on this server? */
 extern bool htable_move_owns_mark(const HtableMoveState *state, const char *table_name, const char *mark);
 
+/* Drops the HBase tables of the move's indexes that no definition names, such as those of interrupted builds. */
+extern void htable_move_drop_unused_indexes(HtableConnection *connection, const char *table_name);
+
 /* ---- move_locks.c: transactions and locks ---- */
 
 /* Locks of a step that must not hold up the application. */
@@ -109,6 +113,9 @@ typedef struct HtableMoveLocks
 	List	   *tables;			/* OIDs, in the order of the first attempt. */
 	LOCKMODE	mode;
 	int			failures;
+	int			overruns;		/* Those of the failures that had the locks. */
+	int64		stalled_ms;		/* The duration of all failed attempts, and that of the last. */
+	int64		last_stall_ms;
 } HtableMoveLocks;
 
 /*
@@ -131,8 +138,8 @@ extern void htable_move_attempt_or_warn(bool (*work) (void *), void *arg, const 
 extern List *htable_move_exclude_maintenance(Oid relid, bool with_related);
 
 /*
- * Takes the locks, and calls `work` with a short lock_timeout.  If a lock is not granted in time, or if `work` returns
- * false, everything is rolled back, and the result is false.
+ * Takes the locks, and calls `work`.  If either takes too long, or if `work` returns false, everything is rolled back,
+ * and the result is false.  Raises 55006 after too many failures.
  */
 extern bool htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg);
 

@@ -51,26 +51,18 @@ stop_logging(Oid relid)
 	}
 }
 
-/* The indexes include those of interrupted builds, which the copy does not name. */
 static bool
 drop_hbase_tables(void *arg)
 {
 	const AbandonedMove *move = arg;
 	HtableConnection *connection = htable_ddl_acquire(move->server_name);
 	const char *mark = htable_family_attribute(connection, move->hbase_name, HTABLE_MOVE_ATTRIBUTE, true);
-	ListCell   *lc;
 
 	if (htable_move_owns_mark(&move->state, move->hbase_name, mark) &&
 		htable_foreign_tables_naming(htable_session_server(connection), move->hbase_name) == NIL)
 	{
 		htable_redo_before_write(move->hbase_name, (rc_bytes) {0});
-		foreach(lc, htable_unused_index_tables(connection))
-		{
-			const char *name = lfirst(lc);
-
-			if (strcmp(pnstrdup(name, strrchr(name, '.') - name), move->hbase_name) == 0)
-				htable_ddl_drop_table(connection, name, true);
-		}
+		htable_move_drop_unused_indexes(connection, move->hbase_name);
 		htable_ddl_drop_table(connection, move->hbase_name, true);
 	}
 	else if (mark != NULL)

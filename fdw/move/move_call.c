@@ -54,6 +54,7 @@ htable_move_lock_and_begin(Oid relid, const char *function, LOCKMODE mode)
 	htable_ddl_check_writable(function);
 	/* The owner and the ancestors may change during the wait for the lock, so they are looked at twice. */
 	htable_check_caller_owns_table(relid);
+	htable_refuse_copy_of_move(relid);
 	lock_indexed_ancestors(relid, mode);
 	rel = try_relation_open(relid, mode);
 	lock_indexed_ancestors(relid, mode);

@@ -39,9 +39,10 @@ PG_FUNCTION_INFO_V1(htable_move_concurrently);
 #define MIN_KEYS_PER_ROUND		100000
 #define KEYS_PER_ROUND_AND_BLOCK	10
 
-/* The switch applies at most the first number of keys.  Below the second, a further round would gain it nothing. */
-#define MAX_KEYS_OF_SWITCH		1000
+/* A round is short enough for the switch with fewer keys, or if rounds no longer shrink and are quick or small. */
 #define FEW_KEYS				100
+#define QUICK_ROUND_MS			500
+#define SMALL_ROUND_KEYS		1000
 
 /* A call gives up after this many rounds that have found no fewer keys than the round before. */
 #define MAX_ROUNDS_WITHOUT_GAIN	10
@@ -113,6 +114,7 @@ check_state(MoveCall *call)
 	const char *reason;
 
 	LockRelationOid(call->state.copy, ShareRowExclusiveLock);
+	htable_copy_of_current_move = call->state.copy;
 	if (!OidIsValid(htable_move_log_of(call->state.relid)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -204,6 +206,27 @@ unlock_local_table(const MoveCall *call)
 
 /* ---- the beginning ---- */
 
+static BlockNumber
+blocks_of(Oid relid)
+{
+	Relation	rel = table_open(relid, AccessShareLock);
+	BlockNumber blocks = RelationGetNumberOfBlocks(rel);
+
+	table_close(rel, NoLock);
+	return blocks;
+}
+
+static void
+pg_attribute_noreturn()
+refuse_key(const HtableTableMove *move, const char *reason)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot move table \"%s\" concurrently", move->relname),
+			 errdetail_internal("%s", reason),
+			 errhint("Give it a suitable primary key, or use htable_move().")));
+}
+
 static void
 create_copy_and_log(MoveCall *call)
 {
@@ -212,11 +235,7 @@ create_copy_and_log(MoveCall *call)
 	HtableMoveDeclaration declaration;
 
 	if (move->key == NIL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot move table \"%s\" concurrently", move->relname),
-				 errdetail("It has no primary key."),
-				 errhint("Add one, or use htable_move().")));
+		refuse_key(move, "It has no primary key.");
 	check_table(call);
 	check_large_objects(call);
 	if (htable_move_claim_table_name(call->connection, call->hbase_name))
@@ -224,6 +243,9 @@ create_copy_and_log(MoveCall *call)
 	declaration = htable_move_declare(move, call->connection, call->table_name,
 									  htable_move_table_settings_as_json(move));
 	state->copy = htable_move_create_staging_table(move->relid, &declaration, PG_CATALOG_NAMESPACE);
+	if (!htable_move_can_look_up_keys(state->copy) && blocks_of(move->relid) > BLOCKS_PER_STEP)
+		refuse_key(move, "HBase cannot look up values of the primary key's first column, so the switch would scan the "
+				   "whole table.");
 	recordDependencyOn(&(ObjectAddress) {RelationRelationId, state->copy},
 					   &(ObjectAddress) {RelationRelationId, move->relid}, DEPENDENCY_AUTO);
 	htable_migrate_set_option(state->copy, 0, "exclusive", "true");
@@ -236,6 +258,22 @@ create_copy_and_log(MoveCall *call)
 	state->timeline = GetWALInsertionTimeLine();
 }
 
+/* After a failover, the copy may name an index whose HBase table the former primary has dropped. */
+static void
+resume(MoveCall *call)
+{
+	ListCell   *lc;
+
+	check_table(call);
+	foreach(lc, htable_load_index_definitions(call->state.copy))
+	{
+		if (htable_index_table_creator(call->connection, htable_index_table_name(call->hbase_name, lfirst(lc))) == NULL)
+			htable_index_store(call->state.copy, ((HtableIndexDefinition *) lfirst(lc))->name, NULL);
+	}
+	if (call->state.phase == HTABLE_MOVE_INDEX)
+		htable_move_drop_unused_indexes(call->connection, call->hbase_name);
+}
+
 static void
 create_hbase_table(MoveCall *call)
 {
@@ -243,16 +281,6 @@ create_hbase_table(MoveCall *call)
 		htable_move_create_marked_table(call->connection, call->hbase_name,
 										htable_move_expected_mark(&call->state, call->hbase_name, false, true),
 										htable_move_choose_split_keys(call->move, call->state.copy));
-}
-
-static BlockNumber
-blocks_of(Oid relid)
-{
-	Relation	rel = table_open(relid, AccessShareLock);
-	BlockNumber blocks = RelationGetNumberOfBlocks(rel);
-
-	table_close(rel, NoLock);
-	return blocks;
 }
 
 static bool
@@ -387,7 +415,7 @@ apply_round(MoveCall *call)
 	if (follow_indexes(call) || verifies)
 		limit = PG_INT64_MAX;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	call->keys = htable_move_apply_log(call->move, call->state.copy, snapshot, limit, true);
+	call->keys = htable_move_apply_log(call->move, call->state.copy, snapshot, limit);
 	if (verifies)
 	{
 		call->checksum = MemoryContextStrdup(call->results,
@@ -406,8 +434,11 @@ catch_up(MoveCall *call)
 
 	for (int64 before = PG_INT64_MAX;; before = call->keys)
 	{
+		int64		quick_until = htable_instant_now() + QUICK_ROUND_MS;
+
 		run_step(call, apply_round);
-		if (call->keys < FEW_KEYS || (call->keys >= before && call->keys < MAX_KEYS_OF_SWITCH))
+		if (call->keys < FEW_KEYS ||
+			(call->keys >= before && (call->keys < SMALL_ROUND_KEYS || htable_instant_now() < quick_until)))
 			break;
 		if (call->keys >= before && ++rounds_without_gain == MAX_ROUNDS_WITHOUT_GAIN)
 			ereport(ERROR,
@@ -494,10 +525,8 @@ switch_tables(void *arg)
 		list_length(htable_load_index_definitions(call->state.copy)) != list_length(move->indexes))
 		return false;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	call->keys = htable_move_apply_log(move, call->state.copy, snapshot, MAX_KEYS_OF_SWITCH, false);
+	(void) htable_move_apply_log(move, call->state.copy, snapshot, PG_INT64_MAX);
 	UnregisterSnapshot(snapshot);
-	if (call->keys > MAX_KEYS_OF_SWITCH)
-		return false;
 	declaration = declaration_of_copy(call);
 	performDeletion(&(ObjectAddress) {RelationRelationId, call->state.copy}, DROP_CASCADE, PERFORM_DELETION_INTERNAL);
 	CommandCounterIncrement();
@@ -593,7 +622,7 @@ find_or_plan_move(MoveCall *call, FunctionCallInfo fcinfo)
 					 errhint("Resume that move with these names, or call htable_move_abandon().")));
 	}
 	call->hbase_name = htable_mapping_table_name(call->table_name);
-	run_step(call, call->has_state ? check_table : create_copy_and_log);
+	run_step(call, call->has_state ? resume : create_copy_and_log);
 	call->has_state = true;
 	run_step(call, warn_of_missing_setup);
 }
@@ -614,7 +643,7 @@ move_table(MoveCall *call)
 		if (state->phase == HTABLE_MOVE_CREATE)
 			htable_move_await_lock_holders(&call->locks);
 	}
-	call->locks.failures = 0;
+	call->locks = (HtableMoveLocks) {0};
 	if (state->blocks_done < state->blocks)
 		enter_phase(call, HTABLE_MOVE_COPY, psprintf("copying %u blocks", state->blocks - state->blocks_done));
 	while (state->blocks_done < state->blocks)

@@ -3,26 +3,34 @@
  *		The transactions of a concurrent move, and the locks that it takes without holding up the application.
  *
  * A session that queues for a lock makes all later statements wait.  So a step queues only briefly, for all its locks
- * or none.  After a failure it waits for the transactions that were in its way, and tries again.
+ * or none, and has a deadline for its work.  After a failure it waits for the transactions that were in its way, and
+ * tries again.  It never waits for long while it holds a lock.
  */
 #include "concurrent_move.h"
 
 #include "access/xact.h"
 #include "catalog/pg_class.h"
+#include "common/pg_prng.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/fmgrprotos.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
-#include "utils/syscache.h"
-#include "utils/timestamp.h"
+#include "utils/timeout.h"
 
-/* How long the first attempts queue.  Later ones queue longer, in case the application's transactions always overlap. */
+/* How long the first attempts queue.  That grows by as much with each second of failed attempts. */
 #define FIRST_LOCK_TIMEOUT_MS	100
-#define ATTEMPTS_PER_TIMEOUT	5
 
-/* The pause after a failed attempt lets the application work off the statements that have queued behind it. */
-#define PAUSE_AFTER_FAILURE_S	0.5
+/* How long the work under the locks may take at first.  That doubles with every other overrun, up to the maximum. */
+#define FIRST_WORK_TIMEOUT_MS	300
+#define MAX_WORK_TIMEOUT_MS		2400
+
+/* A step gives up once its failed attempts have held up the application for this long in all. */
+#define MAX_STALLS_MS			30000
+
+/* The pause after a failed attempt lasts for up to this multiple of the attempt and the wait, and up to the maximum. */
+#define PAUSE_FACTOR			4
+#define MAX_PAUSE_MS			20000
 
 /* ---- procedures ---- */
 
@@ -119,30 +127,59 @@ related_tables(Oid relid)
 	return tables;
 }
 
-/* A snapshot would make CREATE INDEX CONCURRENTLY wait for this session, which waits for it. */
-static void
-lock_against_maintenance(const List *tables)
+/* Returns InvalidOid if it has locked all tables.  Otherwise it locks none, and returns one that is busy. */
+static Oid
+try_to_exclude_maintenance(const List *tables)
 {
-	InvalidateCatalogSnapshot();
 	for (int i = 0; i < list_length(tables); i++)
-		LockRelationOid(list_nth_oid(tables, i), ShareUpdateExclusiveLock);
+	{
+		if (ConditionalLockRelationOid(list_nth_oid(tables, i), ShareUpdateExclusiveLock))
+			continue;
+		for (int locked = 0; locked < i; locked++)
+			UnlockRelationOid(list_nth_oid(tables, locked), ShareUpdateExclusiveLock);
+		return list_nth_oid(tables, i);
+	}
+	return InvalidOid;
 }
 
-/* Autovacuum yields only to a session that has waited for deadlock_timeout, which htable_move_try_locked never does. */
+/*
+ * Autovacuum yields only to a session that has waited for deadlock_timeout, which htable_move_try_locked never does.
+ * A snapshot would make CREATE INDEX CONCURRENTLY wait for this session, which waits for it.
+ */
 List *
 htable_move_exclude_maintenance(Oid relid, bool with_related)
 {
-	List	   *tables = with_related ? related_tables(relid) : list_make1_oid(relid);
+	for (;;)
+	{
+		List	   *tables = with_related ? related_tables(relid) : list_make1_oid(relid);
+		List	   *dropped = !with_related ? NIL :
+			htable_query_oids(relid, psprintf("SELECT unnest(ARRAY[oid, nullif(reltoastrelid, 0)]) FROM pg_class "
+											  "WHERE oid IN ($1, %u)", htable_move_log_of(relid)));
+		Oid			busy = try_to_exclude_maintenance(list_concat(dropped, tables));
 
-	lock_against_maintenance(tables);
-	if (!with_related)
-		return tables;
-	/* The list may have changed during the wait. */
-	lock_against_maintenance(tables = related_tables(relid));
-	lock_against_maintenance(htable_query_oids(relid, psprintf("SELECT unnest(ARRAY[oid, nullif(reltoastrelid, 0)]) "
-															   "FROM pg_class WHERE oid IN ($1, %u)",
-															   htable_move_log_of(relid))));
-	return tables;
+		if (!OidIsValid(busy))
+			return tables;
+		InvalidateCatalogSnapshot();
+		LockRelationOid(busy, ShareUpdateExclusiveLock);
+		UnlockRelationOid(busy, ShareUpdateExclusiveLock);
+	}
+}
+
+/*
+ * Is one of the tables locked by a transaction that waits for another of them, and thus for this session?  Or by one
+ * that has waited so long for any lock that its deadlock check might see this session's request, and end it?
+ */
+static bool
+holder_is_stuck(const List *tables)
+{
+	const char *is_ours = "false";
+
+	for (int i = 0; i < list_length(tables); i++)
+		is_ours = psprintf("%s OR relation = %u", is_ours, list_nth_oid(tables, i));
+	return htable_query(MyDatabaseId, psprintf("SELECT 1 FROM pg_locks, LATERAL (SELECT database = $1 AND (%s)) o (ours) "
+											   "GROUP BY pid HAVING bool_or(granted AND ours) AND bool_or(NOT granted "
+											   "AND (ours OR waitstart < clock_timestamp() - interval '%d ms'))",
+											   is_ours, DeadlockTimeout / 2)) != NIL;
 }
 
 typedef struct LockedWork
@@ -150,18 +187,13 @@ typedef struct LockedWork
 	const HtableMoveLocks *locks;
 	bool		(*work) (void *);
 	void	   *arg;
+	bool		has_locks;
 	bool		is_done;
 } LockedWork;
 
-static void
-set_lock_timeout(long ms)
-{
-	htable_override_setting("lock_timeout", psprintf("%ld", Max(ms, 1)));
-}
-
 /*
- * Applications lock tables in any order, so each attempt begins with another one.  It ends well before
- * deadlock_timeout, at which a transaction that waits for it could be chosen as the victim of a deadlock.
+ * Applications lock tables in any order, so each attempt begins with another one.  The timer of lock_timeout, which is
+ * free while that setting is zero, also ends the waits for HBase.
  */
 static bool
 lock_and_work(void *arg)
@@ -169,36 +201,71 @@ lock_and_work(void *arg)
 	LockedWork *call = arg;
 	const HtableMoveLocks *locks = call->locks;
 	int			n = list_length(locks->tables);
-	long		timeout = Min(FIRST_LOCK_TIMEOUT_MS * (1L + locks->failures / ATTEMPTS_PER_TIMEOUT), DeadlockTimeout / 2);
-	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), timeout);
+	int			timeout = FIRST_LOCK_TIMEOUT_MS * (1 + (int) (locks->stalled_ms / 1000));
 
+	htable_override_setting("lock_timeout", "0");
+	enable_timeout_after(LOCK_TIMEOUT, Min(timeout, Max(DeadlockTimeout / 2, FIRST_LOCK_TIMEOUT_MS)));
 	for (int i = 0; i < n; i++)
 	{
-		set_lock_timeout(TimestampDifferenceMilliseconds(GetCurrentTimestamp(), deadline));
-		LockRelationOid(list_nth_oid(locks->tables, (locks->failures + i) % n), locks->mode);
+		Oid			relid = list_nth_oid(locks->tables, (locks->failures + i) % n);
+
+		if (ConditionalLockRelationOid(relid, locks->mode))
+			continue;
+		if (i > 0 && holder_is_stuck(locks->tables))
+			return false;
+		LockRelationOid(relid, locks->mode);
 	}
-	set_lock_timeout(timeout);
-	return call->is_done = call->work(call->arg);
+	CHECK_FOR_INTERRUPTS();
+	call->has_locks = true;
+	enable_timeout_after(LOCK_TIMEOUT, Min(FIRST_WORK_TIMEOUT_MS << Min(locks->overruns / 2, 8), MAX_WORK_TIMEOUT_MS));
+	return call->work(call->arg);
+}
+
+/* A timer that has just fired must raise its error in the subtransaction. */
+static bool
+lock_and_work_in_time(void *arg)
+{
+	LockedWork *call = arg;
+
+	call->is_done = lock_and_work(call);
+	disable_timeout(LOCK_TIMEOUT, true);
+	CHECK_FOR_INTERRUPTS();
+	return call->is_done;
 }
 
 bool
 htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg)
 {
 	LockedWork	call = {locks, work, arg};
+	int64		began_at = htable_instant_now();
 	ErrorData  *error;
 
-	Assert(locks->tables != NIL && locks->failures >= 0);
-	if ((error = htable_attempt(lock_and_work, &call, true)) != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+	Assert(locks->tables != NIL && locks->overruns <= locks->failures);
+	if ((error = htable_attempt(lock_and_work_in_time, &call, true)) == NULL && call.is_done)
+		return true;
+	disable_timeout(LOCK_TIMEOUT, false);
+	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
 		ReThrowError(error);
-	if (error != NULL && locks->failures++ == 0)
+	locks->overruns += call.has_locks;
+	locks->last_stall_ms = Max(htable_instant_now() - began_at, 1);
+	if ((locks->stalled_ms += locks->last_stall_ms) > MAX_STALLS_MS)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("%d attempts to lock the table for a moment have failed", locks->failures + 1),
+				 errdetail("The transactions on it or on related tables are long or large, and leave no gap."),
+				 errhint("Pause them, and repeat the call.")));
+	if (locks->failures++ == 0)
 		ereport(NOTICE, (errmsg("waiting for a moment when the application's transactions allow a lock")));
-	return call.is_done;
+	return false;
 }
 
+/* The pause lets the queued statements pass.  It is random, or each attempt would meet the next transaction's start. */
 void
 htable_move_await_lock_holders(const HtableMoveLocks *locks)
 {
+	int64		began_at = htable_instant_now();
 	List	   *tags = NIL;
+	int64		longest;
 
 	for (int i = 0; i < list_length(locks->tables); i++)
 	{
@@ -210,6 +277,7 @@ htable_move_await_lock_holders(const HtableMoveLocks *locks)
 	InvalidateCatalogSnapshot();
 	WaitForLockersMultiple(tags, locks->mode, false);
 	list_free_deep(tags);
+	longest = Min(PAUSE_FACTOR * (locks->last_stall_ms + htable_instant_now() - began_at), MAX_PAUSE_MS);
 	if (locks->failures > 0)
-		(void) DirectFunctionCall1(pg_sleep, Float8GetDatum(PAUSE_AFTER_FAILURE_S));
+		(void) DirectFunctionCall1(pg_sleep, Float8GetDatum(pg_prng_double(&pg_global_prng_state) * longest / 1000));
 }

@@ -242,6 +242,12 @@ make_key_relation(const HtableTableMove *move, HtableKeyEnd *end)
 	return keys;
 }
 
+bool
+htable_move_can_look_up_keys(Oid copy)
+{
+	return htable_mapping_make(copy)->keys[0].column->codec->key_order != HTABLE_KEY_OPAQUE;
+}
+
 /* All rows are deleted before any is inserted, since they may have exchanged their unique values. */
 static void
 replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const HtableKeyEnd *key)
@@ -251,7 +257,7 @@ replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const Hta
 	int			level = NewGUCNestLevel();
 
 	/* The switch must not scan either table, whatever its statistics say. */
-	htable_override_setting("enable_hashjoin", "off");
+	htable_override_setting("enable_hashjoin", htable_move_can_look_up_keys(copy) ? "off" : "on");
 	htable_override_setting("enable_mergejoin", "off");
 	htable_override_setting("enable_seqscan", "off");
 	htable_override_setting("enable_nestloop", "on");
@@ -265,13 +271,13 @@ replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const Hta
 }
 
 int64
-htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, int64 limit, bool allows_part)
+htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, int64 limit)
 {
 	HtableKeyEnd key = {move->relid};
 	EphemeralNamedRelation keys = make_key_relation(move, &key);
 	int64		n = take_keys(htable_move_log_of(move->relid), snapshot, limit, keys);
 
-	if (n > 0 && (n <= limit || allows_part))
+	if (n > 0)
 	{
 		SPI_register_relation(keys);
 		replace_rows(move, copy, snapshot, &key);

@@ -33,7 +33,13 @@ PG_FUNCTION_INFO_V1(htable_moves);
 
 const char *const htable_move_phase_names[] = {"create", "copy", "catch up", "index", "verify", "switch"};
 
-/* Queries whose results change if rows may have changed or moved unlogged, or if the copy has lost the table's form. */
+#define PRIMARY_KEY_SQL \
+	"ARRAY(SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index WHERE indrelid = $1 AND indisprimary)"
+
+/*
+ * Queries whose results change if rows may have changed or moved unlogged, or if the copy has lost the table's form.
+ * The last two, which are no hashes, also ensure that the logged keys have the form of the primary key.
+ */
 static const struct
 {
 	const char *query;
@@ -41,10 +47,12 @@ static const struct
 }			fingerprints[HTABLE_MOVE_FINGERPRINTS] = {
 	{"SELECT hashtextextended(concat(ARRAY(SELECT (attnum, attname, atttypid, atttypmod, attcollation, attnotnull) "
 		"FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 ORDER BY attnum), "
-		"(SELECT indkey FROM pg_index WHERE indrelid = $1 AND indisprimary)), 0)",
+		PRIMARY_KEY_SQL "), 0)",
 	"The table's columns or its primary key have changed."},
 	{"SELECT relfilenode FROM pg_class WHERE oid = $1", "The table has been truncated or rewritten."},
-	{"SELECT xmin FROM pg_trigger WHERE tgrelid = $1 AND tgisinternal AND starts_with(tgname, 'htable_move_')",
+	{"SELECT xmin FROM pg_trigger WHERE tgrelid = $1 AND tgisinternal AND starts_with(tgname, 'htable_move_') "
+		"AND string_to_array(encode(tgargs, 'escape'), chr(92) || '000') = "
+		PRIMARY_KEY_SQL "::text[] || ''::text",
 	"The trigger that logs the table's changes has been disabled, altered or dropped."}
 };
 
@@ -146,6 +154,20 @@ htable_move_owns_mark(const HtableMoveState *state, const char *table_name, cons
 	return mark != NULL && !htable_move_is_inherited(state) && state->timeline == GetWALInsertionTimeLine() &&
 		(strcmp(mark, htable_move_expected_mark(state, table_name, false, true)) == 0 ||
 		 (state->is_completing && strcmp(mark, htable_move_expected_mark(state, table_name, true, true)) == 0));
+}
+
+void
+htable_move_drop_unused_indexes(HtableConnection *connection, const char *table_name)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_unused_index_tables(connection))
+	{
+		const char *name = lfirst(lc);
+
+		if (strcmp(pnstrdup(name, strrchr(name, '.') - name), table_name) == 0)
+			htable_ddl_drop_table(connection, name, true);
+	}
 }
 
 /* ---- the view ---- */

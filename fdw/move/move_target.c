@@ -278,6 +278,7 @@ htable_move_at_transaction_end(bool committed)
 		}
 	}
 	attempts = NIL;
+	htable_copy_of_current_move = InvalidOid;
 	htable_move_forget_moved_tables();
 }
 

@@ -10,6 +10,7 @@
 #include "table.h"
 
 #include "catalog/partition.h"
+#include "catalog/pg_namespace.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/rls.h"
@@ -21,6 +22,25 @@ htable_added_parent(Oid relid)
 	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && get_rel_relispartition(relid) &&
 		htable_option_given(GetForeignTable(relid)->options, "added_parent") != NULL ?
 		get_partition_parent(relid, true) : InvalidOid;
+}
+
+Oid			htable_copy_of_current_move = InvalidOid;
+
+bool
+htable_is_copy_of_move(Oid relid)
+{
+	return get_rel_namespace(relid) == PG_CATALOG_NAMESPACE && get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE;
+}
+
+/* The copy has the rows of a table, but neither its row security nor, after a change, its owner. */
+void
+htable_refuse_copy_of_move(Oid relid)
+{
+	if (unlikely(htable_is_copy_of_move(relid)) && relid != htable_copy_of_current_move)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for foreign table %s", get_rel_name(relid)),
+				 errdetail("It is internal to a concurrent move.")));
 }
 
 /* GRANT ON ALL TABLES reaches the partition, which can have no policy.  Its owner needs it for moves and dumps. */

@@ -285,6 +285,13 @@ extern bool htable_take_value_of_column(const HtableColumn *column, rc_bytes *va
 /* Returns the parent that htable_add_parent has put over a relation, or InvalidOid. */
 extern Oid	htable_added_parent(Oid relid);
 
+/* Is it the foreign table that a concurrent move fills? */
+extern bool htable_is_copy_of_move(Oid relid);
+
+/* Raises 42501 if so, unless this transaction is a step of that move, which sets the variable. */
+extern void htable_refuse_copy_of_move(Oid relid);
+extern Oid	htable_copy_of_current_move;
+
 /* Returns false, or raises 42501, if naming the relation would lead the role around that parent's row security. */
 extern bool htable_may_name_partition(Oid relid, Oid role, bool raises);
 

@@ -49,7 +49,16 @@ is(states(), 'u invalid', '... and leaves the index invalid');
 is(state_of($db, 'INSERT INTO t VALUES (1, 1) ON CONFLICT (v) DO NOTHING'), '42P10', '... which is no arbiter');
 $db->do('DELETE FROM t WHERE id = 0');
 is(state_of($db, 'REINDEX INDEX CONCURRENTLY u') . states(), 'u valid', 'REINDEX CONCURRENTLY repairs it');
-$db->do('DROP INDEX u');
+
+$db->do('ALTER TABLE t ADD UNIQUE USING INDEX u');
+$db->do('BEGIN; UPDATE t SET v = v WHERE id = 1');
+$builder->do('REINDEX INDEX CONCURRENTLY u', { pg_async => PG_ASYNC });
+builder_waits_for($db);
+$db->do("SELECT pg_cancel_backend($builder->{pg_pid})");
+like(result_of($builder), qr/^57014/, "a constraint's REINDEX is canceled");
+$db->do('COMMIT');
+is(state_of($db, 'DROP INDEX t_v_ccnew') . states(), 'u valid', '... and leaves an index that can be dropped');
+$db->do('ALTER TABLE t DROP CONSTRAINT u');
 
 $writer->do(<<'SQL', { pg_async => PG_ASYNC });
 DO $$ DECLARE a int; BEGIN LOOP

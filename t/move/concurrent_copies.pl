@@ -71,10 +71,13 @@ is(differences($pg->db, 't', 'twin'), 0, 'the original has moved its table');
 
 begin_move();
 my $successor = promote(streaming_standby($pg));
+$pg->run('ALTER TABLE t DROP CONSTRAINT t_v_key');
+stop_before_switch($pg->db, $pg->session, 't', $call);
 stop_before_switch($successor->db, $successor->session, 't', $call);
 leaves_hbase_alone($pg->db, 'after a takeover, the former primary', qr/belongs to another server/);
 $successor->run('UPDATE t SET v = -v; CREATE TABLE twin AS TABLE t', $call);
 is(differences($successor->db, 't', 'twin'), 0, 'a promoted standby finishes the move');
+like($successor->refusal('INSERT INTO t VALUES (0, -1)'), qr/^23505/, '... with an index that the primary has dropped');
 $successor->finish;
 
 begin_move();
@@ -98,14 +101,16 @@ $pg->run("ALTER SERVER hbase OPTIONS (SET quorum '$ENV{HTABLE_QUORUM}', DROP ope
 
 # ---- crashes in the switch ----
 
-# The event trigger pauses the switch.  The rows that it changes in the first one are not yet in HBase.
+# The event trigger pauses the switch beyond its deadline.  The rows that it changes there are not yet in HBase.
 begin_move();
 $pg->run(<<'SQL');
 CREATE TABLE down (t int REFERENCES t); CREATE SEQUENCE go;
 CREATE TABLE twin AS SELECT id, -v AS v FROM t WHERE id < 90;
 CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
 	IF EXISTS (SELECT FROM t WHERE id = 99) THEN UPDATE t SET v = -v; DELETE FROM t WHERE id >= 90; END IF;
-	WHILE NOT (SELECT is_called FROM go) LOOP PERFORM pg_sleep(0.01); END LOOP;
+	LOOP BEGIN
+		WHILE NOT (SELECT is_called FROM go) LOOP PERFORM pg_sleep(0.01); END LOOP; RETURN;
+	EXCEPTION WHEN lock_not_available THEN END; END LOOP;
 END $$;
 CREATE EVENT TRIGGER pause ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION pause()
 SQL
@@ -129,8 +134,9 @@ $mover = $pg->session;
 $mover->do($call, { pg_async => PG_ASYNC });
 waits_for($mover, 'PgSleep');
 $pg->run(q{ALTER SYSTEM SET synchronous_standby_names = 'absent'}, 'SELECT pg_reload_conf()', 'CHECKPOINT',
-	'ALTER SYSTEM RESET synchronous_standby_names', q{SET synchronous_commit = local; SELECT nextval('go')});
+	q{SET synchronous_commit = local; SELECT nextval('go')});
 waits_for($mover, 'SyncRep');
+$pg->run('ALTER SYSTEM RESET synchronous_standby_names');
 $pg->stop('immediate');
 $pg->start;
 is(join(' ', differences($pg->db, 't', 'twin'), leftovers($pg->db), $pg->value('SELECT id FROM t WHERE v = -7'),

@@ -85,6 +85,10 @@ is(state_of($db, "CALL htable_move_concurrently($_)"), '22004', "... $_") for q{
 is(state_of($db, q{CALL htable_move_abandon('t')}), '55000', 'only a move can be abandoned');
 $db->do('CREATE INDEX lowered ON t (lower(v))');
 like(error_of($db, $call), qr/^0A000 .*DROP INDEX s.lowered/s, 'the obstacles are those of htable_move');
+$db->do('CREATE TABLE spans (k int4range PRIMARY KEY) WITH (fillfactor = 10);'
+	. ' INSERT INTO spans SELECT int4range(g, g + 1) FROM generate_series(1, 50000) g');
+like(error_of($db, $call =~ s/'t'/'spans'/r), qr/^0A000 .*would scan/s, 'a large table needs a key that HBase finds');
+$db->do('DROP TABLE spans');
 is(leftovers($db) + hbase_tables($db, $name), 0, 'a refused call leaves nothing');
 
 # ---- progress ----
@@ -140,6 +144,9 @@ $db->do('UPDATE t SET x = 3 WHERE x = 3');
 is_equal_after(q{UPDATE t SET f = 'bad' WHERE x < 9; DELETE FROM t WHERE x > 290},
 	'... and after its repair, the move keeps composite and long keys');
 
+start_over('CREATE TABLE t (k int[] PRIMARY KEY); INSERT INTO t SELECT ARRAY[g] FROM generate_series(1, 300) g');
+is_equal_after('UPDATE t SET k = k || 0 WHERE k[1] < 9', 'a small table may have any key');
+
 start_over($events);
 await_switch($db, $mover, 'p', $call);
 $db->do('UPDATE p SET id = id + 500 WHERE id < 9; UPDATE p SET id = 1 WHERE id = 150; CREATE TABLE twin AS TABLE p');
@@ -169,6 +176,10 @@ for my $case ([ 'TRUNCATE t', 'truncated' ], [ 'ALTER TABLE t ALTER n TYPE int U
 	is(leftovers($db) + hbase_tables($db, $name), 0, '... and abandoning leaves nothing');
 }
 
+start_over("$plain; ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id, n)");
+like(move_after('ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id) INCLUDE (n)'), qr/^55000 .*primary key/s,
+	'a shorter key ends the move');
+
 start_over($plain);
 like(move_after('ALTER TABLE t ENABLE ROW LEVEL SECURITY'), qr/^0A000 .*row security/s, 'a new obstacle is reported');
 $db->do('ALTER TABLE t DISABLE ROW LEVEL SECURITY; DROP TABLE twin');
@@ -181,7 +192,8 @@ is(leftovers($db), 0, 'DROP TABLE ends the move');
 
 start_over($plain);
 $db->do(<<'SQL');
-CREATE FUNCTION rewrite() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE s.t SET n = n + 1; RETURN NULL; END';
+CREATE FUNCTION rewrite() RETURNS trigger LANGUAGE plpgsql
+	AS 'BEGIN UPDATE s.t SET n = n + 1; PERFORM pg_sleep(0.5); RETURN NULL; END';
 INSERT INTO t SELECT generate_series(301, 1200)
 SQL
 stop_before_switch($db, $mover, 't', $call);

@@ -50,6 +50,8 @@ my $log = value($db, q{SELECT 'htable_move_log_' || 't'::regclass::oid});
 my $copy = value($db, 'SELECT ftrelid::regclass FROM pg_foreign_table');
 is(outcome($as{$_}, "TABLE $log"), 'SQLSTATE 42501', "the $_ cannot read the log") for qw(owner writer);
 is(outcome($as{writer}, "TABLE $copy"), 'SQLSTATE 42501', 'default privileges do not reach the copy');
+is(outcome($t->connect, $_), 'SQLSTATE 42501', 'nobody uses the copy: ' . s/\Q$copy\E/it/r)
+	for "TABLE $copy", "COPY $copy FROM PROGRAM 'echo c,1' CSV", "SELECT htable_move_back('$copy')";
 is(outcome($as{mighty}, "TABLE $log"), '', 'pg_read_all_data sees no key');
 $db->do("ALTER ROLE $role{mighty} BYPASSRLS");
 for my $sql ("INSERT INTO $log VALUES ('')", "DELETE FROM $log", "UPDATE $log SET key = ''", "TRUNCATE $log",

@@ -15,7 +15,7 @@ bench_settings() {
     if [ -n "${HTABLE_SECURE:-}" ]; then HTABLE_PHOENIX=''; fi
     for argument in "$@"; do
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
-        case $argument in --no-phoenix | --instructions | --scale-out | --last-release) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
+        case $argument in --no-phoenix | --instructions | --move | --scale-out | --last-release) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
     # Indexes need Phoenix's WAL codec, which the other benchmarks shall not pay for.
     if [[ " $* " == *' --indexes '* ]]; then
