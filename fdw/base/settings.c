@@ -27,6 +27,7 @@ bool		htable_enable_range_filter = true;
 bool		htable_enable_skip_scan = true;
 bool		htable_enable_index = true;
 bool		htable_enable_index_batches = true;
+bool		htable_enable_index_union = true;
 bool		htable_enable_unique_key = true;
 bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
@@ -142,6 +143,8 @@ htable_settings_init(void)
 	define_enable_guc("htable_fdw.enable_index_batches",
 					  "Reads only the first entries of a secondary index for LIMIT and EXISTS.",
 					  &htable_enable_index_batches);
+	define_enable_guc("htable_fdw.enable_index_union",
+					  "Finds the rows of an OR by several indexes and the row key.", &htable_enable_index_union);
 	define_enable_guc("htable_fdw.enable_unique_key",
 					  "Removes an unused LEFT JOIN on the row key.", &htable_enable_unique_key);
 	define_role_scoped_enable_guc("htable_fdw.enable_computed_key",

@@ -23,6 +23,7 @@
  * Rows are reinterpreted
  *	by new options or types		Refused if entries could change (migrate/migrate_indexes.c).  Without the event
  *								triggers, a new table, type or encoding contradicts the checksum in the index's ID.
+ *	by a verified type change	The index is rebuilt if its checksum covers the change (index_ddl/index_commands.c).
  *	by other ALTER TABLE		It sees the transaction's buffered changes instead of their stored rows, so COMMIT then
  *								trusts no stored row to have its entry.
  *	by ALTER TYPE				Renaming an enum label that rows have is refused (migrate/migrate_stored_types.c).
@@ -93,7 +94,7 @@ htable_table_with_other_index(HtableConnection *connection, const char *table_na
 			htable_compare_cluster(htable_cluster_of(connection, table_name), table->serverid) == HTABLE_OTHER_CLUSTER)
 			continue;
 		maintained = OidIsValid(writer) ? htable_table_options(writer)->index_definitions : NULL;
-		foreach(index, htable_index_definitions_read(table->definitions))
+		foreach(index, htable_built_indexes(htable_index_definitions_read(table->definitions)))
 		{
 			const HtableIndexDefinition *definition = lfirst(index);
 

@@ -85,7 +85,7 @@ htable_index_set_of_table(HtableConnection *connection, Oid relid)
 		return NULL;
 	table = htable_mapping_make(relid);
 	relation_close(rel, NoLock);
-	return htable_index_set_open(connection, table, table->own_indexes);
+	return table->own_indexes != NIL ? htable_index_set_open(connection, table, table->own_indexes) : NULL;
 }
 
 const char *
@@ -311,6 +311,8 @@ htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleT
 		const HtableColumn *column = list_nth(index->columns, i);
 		StringInfoData cell;
 
+		/* An absent cell would stand for the option "missing". */
+		cells[i] = column->codec->null_form;
 		if (column->kind == HTABLE_COLUMN_KEY || slot->tts_isnull[column->attnum - 1])
 			continue;
 		initStringInfo(&cell);

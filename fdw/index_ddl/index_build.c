@@ -472,11 +472,30 @@ htable_pin_exclusive_options(Oid relid)
 	pin_option(relid, "write_mode", "transaction");
 }
 
+/* CONCURRENTLY must commit, as htable_index_command_end expects. */
+static void
+store_unbuilt_index(Oid relid, HtableIndexDefinition *index, bool is_new, bool concurrently)
+{
+	if (is_new)
+		ereport(WARNING,
+				(errmsg("index \"%s\" is only a definition, since HBase cannot build it", index->name),
+				 errdetail("Searches that need it scan foreign table \"%s\".", get_rel_name(relid))));
+	htable_pin_exclusive_options(relid);
+	htable_index_store(relid, index->name, index);
+	if (concurrently)
+		commit_and_wait(relid, AccessShareLock);
+}
+
 void
 htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 {
 	HtableIndexDefinition *old = htable_index_definition_named(htable_load_index_definitions(relid), index->name);
 
+	if (index->unbuilt != NULL)
+	{
+		store_unbuilt_index(relid, index, old == NULL, concurrently);
+		return;
+	}
 	if (index->predicate != NULL && !index->is_unique && old == NULL)
 		ereport(NOTICE, (errmsg("index \"%s\" gets entries for all rows, in spite of its WHERE clause", index->name)));
 	pgstat_progress_start_command(PROGRESS_COMMAND_CREATE_INDEX, relid);

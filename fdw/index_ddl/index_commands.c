@@ -208,16 +208,25 @@ create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
 						errmsg("functions in index predicate must be marked IMMUTABLE")));
 	if ((obstacle = htable_why_index_is_unsupported(relid, stmt, &hint)) != NULL)
-		htable_refuse_index(relid, obstacle, hint);
-	index = htable_index_definition_of(relid, stmt);
+	{
+		const char *consent = htable_missing_consent_to_unbuilt(GetForeignServerIdByRelId(relid));
+
+		if (!htable_index_can_be_unbuilt(stmt))
+			htable_refuse_index(relid, obstacle, hint);
+		if (consent != NULL)
+			htable_refuse_index(relid, obstacle, psprintf("%s %s", hint, consent));
+		stmt = htable_validate_unbuilt_index(relid, stmt);
+	}
+	index = htable_index_definition_of(relid, stmt, obstacle != NULL);
 	check_may_create_in_schema(relid);
 	if (index->name == NULL)
 		index->name = htable_choose_index_name(OidIsValid(parent) ? parent : relid, index,
 											   index->is_constraint ? "key" : "idx");
 	if (!claim_name(relid, index->name, index->is_constraint,
-					stmt->if_not_exists || repeats_existing_index(relid, index)))
+					raw->if_not_exists || repeats_existing_index(relid, index)))
 		return;
-	check_may_build(command, relid);
+	if (index->unbuilt == NULL)
+		check_may_build(command, relid);
 	htable_index_build(relid, index, command->concurrently);
 	if (OidIsValid(parent) && !index->is_unique)
 		show_index_on_parent(parent, raw, index->name, sql);
@@ -233,6 +242,29 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 	{
 		htable_notice_unshown_index(htable_parent_over_table(relid), lfirst(lc));
 		htable_index_build(relid, lfirst(lc), command->concurrently);
+	}
+}
+
+void
+htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
+{
+	bool		retypes = false;
+	ListCell   *table;
+	ListCell   *lc;
+
+	foreach(lc, stmt->cmds)
+		retypes |= lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType;
+	if (!retypes || htable_indexed_tables() == NIL || htable_dump_is_being_restored())
+		return;
+	foreach(table, htable_hbase_tables_among_inheritors(RangeVarGetRelid(stmt->relation, NoLock, false)))
+	{
+		Oid			relid = lfirst_oid(table);
+
+		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
+		{
+			if (htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL}) == NULL)
+				rebuild_indexes(&(HtableIndexCommand) {.tag = "ALTER TABLE"}, relid, list_make1(lfirst(lc)));
+		}
 	}
 }
 

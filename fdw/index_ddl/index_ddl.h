@@ -20,7 +20,7 @@
 extern const char *htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **hint);
 
 /* Returns the definition of a supported index, without an ID. */
-extern HtableIndexDefinition *htable_index_definition_of(Oid relid, const IndexStmt *stmt);
+extern HtableIndexDefinition *htable_index_definition_of(Oid relid, const IndexStmt *stmt, bool is_unbuilt);
 
 /* Returns the CREATE INDEX statement, without the tablespace.  The table's owner can put any text into it. */
 extern char *htable_index_definition_sql(const char *qualified_table, const HtableIndexDefinition *index);
@@ -79,6 +79,17 @@ extern bool htable_index_table_is_used(const char *name, Oid dropped_from);
 /* Drops the HBase tables that the transaction has left without a definition.  COMMIT calls it after its checks. */
 extern void htable_drop_unused_index_tables(void);
 
+/* ---- index_unbuilt.c ---- */
+
+/* Could an analyzed statement that HBase cannot build be kept as a definition? */
+extern bool htable_index_can_be_unbuilt(const IndexStmt *stmt);
+
+/* Returns NULL if the server allows that, or else a hint with the statement that would allow it. */
+extern char *htable_missing_consent_to_unbuilt(Oid serverid);
+
+/* Raises the errors that a local table would give for an analyzed statement, and returns its normal form. */
+extern IndexStmt *htable_validate_unbuilt_index(Oid relid, IndexStmt *stmt);
+
 /* ---- index_view.c ---- */
 
 /* Returns the names of the HBase tables that this database has created for indexes, and that no definition names. */
@@ -95,6 +106,9 @@ extern HtableIndexCommand *htable_index_command_open(const Node *stmt, bool is_t
 /* Between these two calls PostgreSQL must run the returned statement, unless that is NULL. */
 extern Node *htable_index_command_begin(HtableIndexCommand *command);
 extern void htable_index_command_end(const HtableIndexCommand *command, const char *sql);
+
+/* Rebuilds the indexes whose columns have got other types, after the migration has verified the rows. */
+extern void htable_rebuild_retyped_indexes(const AlterTableStmt *stmt);
 
 /* Renames the indexes whose names are taken in the schema into which the statement has moved their table. */
 extern void htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt);

@@ -17,7 +17,10 @@
 #include "commands/tablespace.h"
 #include "common/hashfn.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parse_target.h"
+#include "parser/parser.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/ruleutils.h"
@@ -128,14 +131,43 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 
 /* ---- definitions ---- */
 
+/* Returns the SQL between the parentheses of a list of parameters, or NULL. */
 static char *
-modifiers_of_element(const IndexElem *element)
+parameters_sql(const List *options)
 {
-	return psprintf("%s%s%s%s%s%s", element->collation != NIL ? " COLLATE " : "",
+	char	   *list = NULL;
+	ListCell   *lc;
+
+	foreach(lc, options)
+	{
+		DefElem    *option = lfirst(lc);
+
+		list = psprintf("%s%s%s=%s", list != NULL ? list : "", list != NULL ? ", " : "", option->defname,
+						quote_literal_cstr(option->arg != NULL ? defGetString(option) : "true"));
+	}
+	return list;
+}
+
+/* Parameters need the name of their operator class, which the copy of an existing index omits if it is the default. */
+static char *
+operator_class_sql(Oid relid, const IndexStmt *stmt, const IndexElem *element)
+{
+	Oid			type = element->expr != NULL ? exprType(element->expr) :
+		get_atttype(relid, attnum_of_element(relid, element));
+
+	if (element->opclassopts == NIL)
+		return element->opclass != NIL ? psprintf(" %s", NameListToQuotedString(element->opclass)) : "";
+	return psprintf(" %s (%s)", element->opclass != NIL ? NameListToQuotedString(element->opclass) :
+					generate_opclass_name(GetDefaultOpClass(type, get_index_am_oid(stmt->accessMethod, false))),
+					parameters_sql(element->opclassopts));
+}
+
+static char *
+modifiers_of_element(Oid relid, const IndexStmt *stmt, const IndexElem *element)
+{
+	return psprintf("%s%s%s%s%s", element->collation != NIL ? " COLLATE " : "",
 					element->collation != NIL ? NameListToQuotedString(element->collation) : "",
-					element->opclass != NIL ? " " : "",
-					element->opclass != NIL ? NameListToQuotedString(element->opclass) : "",
-					element->ordering == SORTBY_DESC ? " DESC" : "",
+					operator_class_sql(relid, stmt, element), element->ordering == SORTBY_DESC ? " DESC" : "",
 					element->nulls_ordering == SORTBY_NULLS_FIRST ? " NULLS FIRST" :
 					element->nulls_ordering == SORTBY_NULLS_LAST ? " NULLS LAST" : "");
 }
@@ -144,18 +176,9 @@ static char *
 storage_parameters(const IndexStmt *stmt)
 {
 	const IndexAmRoutine *method = GetIndexAmRoutineByAmId(get_index_am_oid(stmt->accessMethod, false), false);
-	char	   *list = NULL;
-	ListCell   *lc;
 
 	(void) index_reloptions(method->amoptions, transformRelOptions(0, stmt->options, NULL, NULL, false, false), true);
-	foreach(lc, stmt->options)
-	{
-		DefElem    *option = lfirst(lc);
-
-		list = psprintf("%s%s%s=%s", list != NULL ? list : "", list != NULL ? ", " : "", option->defname,
-						quote_literal_cstr(option->arg != NULL ? defGetString(option) : "true"));
-	}
-	return list;
+	return parameters_sql(stmt->options);
 }
 
 /* Returns SQL that means the same in any session. */
@@ -176,7 +199,7 @@ deparse_predicate(Oid relid, Node *predicate)
 }
 
 HtableIndexDefinition *
-htable_index_definition_of(Oid relid, const IndexStmt *stmt)
+htable_index_definition_of(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 {
 	HtableIndexDefinition *index = palloc_object(HtableIndexDefinition);
 	bool		has_modifiers = false;
@@ -192,10 +215,19 @@ htable_index_definition_of(Oid relid, const IndexStmt *stmt)
 		.is_hash = strcmp(stmt->accessMethod, "hash") == 0,.storage = storage_parameters(stmt),
 		.predicate = stmt->whereClause != NULL ? deparse_predicate(relid, stmt->whereClause) : NULL
 	};
+	if (is_unbuilt)
+	{
+		index->unbuilt = stmt->accessMethod;
+		index->id = psprintf("%0*d", HTABLE_INDEX_ID_DIGITS, 0);
+	}
 	foreach(lc, stmt->indexParams)
 	{
-		index->columns = lappend(index->columns, lfirst_node(IndexElem, lc)->name);
-		index->modifiers = lappend(index->modifiers, modifiers_of_element(lfirst(lc)));
+		const IndexElem *element = lfirst(lc);
+
+		index->columns = lappend(index->columns, !is_unbuilt ? element->name : element->name != NULL ?
+								 pstrdup(quote_identifier(element->name)) :
+								 psprintf("(%s)", deparse_predicate(relid, element->expr)));
+		index->modifiers = lappend(index->modifiers, modifiers_of_element(relid, stmt, element));
 		has_modifiers |= *(char *) llast(index->modifiers) != '\0';
 	}
 	if (!has_modifiers)
@@ -206,10 +238,11 @@ htable_index_definition_of(Oid relid, const IndexStmt *stmt)
 }
 
 static void
-append_columns(StringInfo sql, const char *keyword, const List *names, const List *modifiers)
+append_columns(StringInfo sql, const char *keyword, const List *names, const List *modifiers, bool are_sql)
 {
 	for (int i = 0; i < list_length(names); i++)
-		appendStringInfo(sql, "%s%s%s%s", i == 0 ? keyword : ", ", quote_identifier(list_nth(names, i)),
+		appendStringInfo(sql, "%s%s%s%s", i == 0 ? keyword : ", ",
+						 are_sql ? (char *) list_nth(names, i) : quote_identifier(list_nth(names, i)),
 						 modifiers != NIL ? (char *) list_nth(modifiers, i) : "",
 						 i + 1 == list_length(names) ? ")" : "");
 }
@@ -220,9 +253,10 @@ htable_index_definition_sql(const char *qualified_table, const HtableIndexDefini
 	StringInfo	sql = makeStringInfo();
 
 	appendStringInfo(sql, "CREATE %sINDEX %s ON %s USING %s", index->is_unique ? "UNIQUE " : "",
-					 quote_identifier(index->name), qualified_table, index->is_hash ? "hash" : "btree");
-	append_columns(sql, " (", index->columns, index->modifiers);
-	append_columns(sql, " INCLUDE (", index->included, NIL);
+					 quote_identifier(index->name), qualified_table,
+					 index->unbuilt != NULL ? quote_identifier(index->unbuilt) : index->is_hash ? "hash" : "btree");
+	append_columns(sql, " (", index->columns, index->modifiers, index->unbuilt != NULL);
+	append_columns(sql, " INCLUDE (", index->included, NIL, false);
 	if (index->storage != NULL)
 		appendStringInfo(sql, " WITH (%s)", index->storage);
 	if (index->predicate != NULL)
@@ -287,13 +321,35 @@ htable_rename_index_if_taken(Oid relid, HtableIndexDefinition *index)
 	return true;
 }
 
+/* Names the expressions as ChooseIndexColumnNames does, which numbers the names that repeat. */
+static List *
+names_of_expressions(const List *expressions)
+{
+	List	   *names = NIL;
+	ListCell   *lc;
+
+	foreach(lc, expressions)
+	{
+		const RawStmt *parsed = linitial(raw_parser(lfirst(lc), RAW_PARSE_PLPGSQL_EXPR));
+		char	   *first = FigureIndexColname(linitial_node(ResTarget,
+															 castNode(SelectStmt, parsed->stmt)->targetList)->val);
+		char	   *name = first = first != NULL ? first : "expr";
+
+		for (int i = 1; htable_list_has_name(names, name); i++)
+			name = psprintf("%s%d", first, i);
+		names = lappend(names, name);
+	}
+	return names;
+}
+
 char *
 htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const char *label)
 {
 	StringInfo	columns = makeStringInfo();
 	ListCell   *lc;
 
-	foreach(lc, list_concat_copy(index->columns, index->included))
+	foreach(lc, list_concat_copy(index->unbuilt != NULL ? names_of_expressions(index->columns) : index->columns,
+								 index->included))
 		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", (char *) lfirst(lc));
 	for (int i = 0;; i++)
 	{

@@ -506,7 +506,8 @@ check_created_objects(void)
 				 htable_is_hbase_foreign_table(created))
 		{
 			if (!htable_dump_is_being_restored())
-				htable_check_declared_writer(created, htable_load_index_definitions(created) != NIL);
+				htable_check_declared_writer(created,
+											 htable_built_indexes(htable_load_index_definitions(created)) != NIL);
 			if (htable_migrate_notices_enabled())
 				htable_migrate_notice_new_table(created);
 		}
@@ -656,8 +657,10 @@ htable_migrate_on_ddl_event(const EventTriggerData *event)
 
 	if (strcmp(event->event, "ddl_command_start") == 0)
 	{
-		if (IsA(event->parsetree, AlterTableStmt))
-			htable_migrate_remove_using_clauses((AlterTableStmt *) event->parsetree);
+		if (!IsA(event->parsetree, AlterTableStmt))
+			return;
+		htable_migrate_check_key_of_parent((AlterTableStmt *) event->parsetree);
+		htable_migrate_remove_using_clauses((AlterTableStmt *) event->parsetree);
 		return;
 	}
 	is_drop = strcmp(event->event, "sql_drop") == 0;

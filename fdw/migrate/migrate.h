@@ -202,6 +202,11 @@ extern void htable_migrate_verify_types(HtableMigration *migration, List *attnos
 /* Takes their positions from the columns whose new types have another width.  Call it before the mapping is made. */
 extern void htable_migrate_unpack_resized_columns(HtableMigration *migration);
 
+/* ---- migrate_parent_key.c ---- */
+
+/* Checks the subcommands on the primary key of htable_add_parent, before the statement runs.  It may add ONLY. */
+extern void htable_migrate_check_key_of_parent(AlterTableStmt *stmt);
+
 /* ---- migrate_using.c ---- */
 
 /*
@@ -314,6 +319,9 @@ extern void htable_check_declared_writer(Oid relid, bool is_indexed);
 
 /* Raises 0A000 if a statement has invalidated entries.  `stmt` is NULL for a descendant of the altered table. */
 extern void htable_migrate_check_indexes(HtableMigration *migration, const AlterTableStmt *stmt);
+
+/* May new options of this column give stored rows other entries? */
+extern bool htable_column_is_indexed_or_key(const HtableMapping *table, const HtableColumn *column);
 
 /* ---- migrate_notices.c ---- */
 

@@ -25,7 +25,8 @@ htable_load_index_definitions(Oid relid)
 void
 htable_store_index_definitions(Oid relid, const List *definitions)
 {
-	htable_migrate_set_option(relid, 0, "indexes", definitions != NIL ? HTABLE_INDEX_DEFINITIONS : NULL);
+	htable_migrate_set_option(relid, 0, "indexes",
+							  htable_built_indexes(definitions) != NIL ? HTABLE_INDEX_DEFINITIONS : NULL);
 	htable_migrate_set_option(relid, 0, HTABLE_INDEX_DEFINITIONS, htable_index_definitions_write(definitions));
 }
 
@@ -74,6 +75,8 @@ htable_notice_index_table_is_left(Oid relid, const HtableIndexDefinition *defini
 	const char *name = htable_index_table_name(htable_table_options(relid)->table_name, definition);
 	const char *server = GetForeignServer(GetForeignServerIdByRelId(relid))->servername;
 
+	if (definition->unbuilt != NULL)
+		return;
 	ereport(NOTICE,
 			(errmsg("the HBase table of index \"%s\" is left in place", definition->name),
 			 errhint("After COMMIT, drop it unless another database uses it: %s",
@@ -88,6 +91,8 @@ htable_release_index_table(Oid relid, const HtableIndexDefinition *definition)
 	bool		drops = htable_may_create_index_tables() && !htable_is_read_only() &&
 		htable_session_can_connect(serverid, userid) && htable_server_options(serverid, userid)->tables.updatable;
 
+	if (definition->unbuilt != NULL)
+		return;
 	if (!drops)
 		htable_notice_index_table_is_left(relid, definition);
 	htable_drop_index_table_if_unused(relid, drops ? userid : InvalidOid, definition);
@@ -141,13 +146,15 @@ rename_in_predicate(char *predicate, const char *old_name, const char *new_name)
 }
 
 static void
-rename_in_list(List *names, const char *old_name, const char *new_name)
+rename_in_list(List *names, bool are_sql, const char *old_name, const char *new_name)
 {
 	ListCell   *lc;
 
 	foreach(lc, names)
 	{
-		if (strcmp(lfirst(lc), old_name) == 0)
+		if (are_sql)
+			lfirst(lc) = rename_in_predicate(lfirst(lc), old_name, new_name);
+		else if (strcmp(lfirst(lc), old_name) == 0)
 			lfirst(lc) = pstrdup(new_name);
 	}
 }
@@ -162,8 +169,8 @@ htable_rename_column_in_indexes(Oid relid, const char *old_name, const char *new
 	{
 		HtableIndexDefinition *index = lfirst(lc);
 
-		rename_in_list(index->columns, old_name, new_name);
-		rename_in_list(index->included, old_name, new_name);
+		rename_in_list(index->columns, index->unbuilt != NULL, old_name, new_name);
+		rename_in_list(index->included, false, old_name, new_name);
 		index->predicate = rename_in_predicate(index->predicate, old_name, new_name);
 	}
 	if (definitions != NIL)
@@ -173,8 +180,12 @@ htable_rename_column_in_indexes(Oid relid, const char *old_name, const char *new
 bool
 htable_index_uses_column(const HtableIndexDefinition *index, const char *name)
 {
-	return htable_list_has_name(index->columns, name) || htable_list_has_name(index->included, name) ||
-		find_references(index->predicate, name) != NULL;
+	bool		is_used = htable_list_has_name(index->included, name) || find_references(index->predicate, name) != NULL;
+	ListCell   *lc;
+
+	foreach(lc, index->columns)
+		is_used |= index->unbuilt != NULL ? find_references(lfirst(lc), name) != NULL : strcmp(lfirst(lc), name) == 0;
+	return is_used;
 }
 
 void
@@ -216,25 +227,44 @@ htable_check_declared_writer(Oid relid, bool is_indexed)
 		htable_exclude_other_writers(relid, name, false);
 }
 
+/* Does the statement change the type of one of the index's columns, and verify that their values stay? */
+static bool
+has_retyped_column(const HtableMigration *migration, const HtableMapping *table, const HtableIndexDefinition *index)
+{
+	bool		found = false;
+	ListCell   *lc;
+
+	foreach(lc, htable_indexed_columns(table, index))
+	{
+		const HtableColumn *column = lfirst(lc);
+		const HtableColumnType *before = &migration->before[column->attnum - 1];
+
+		found |= !htable_column_is_only_reinterpreted(migration, column->attnum) &&
+			(before->typid != column->typid || before->typmod != column->typmod);
+	}
+	return found;
+}
+
+/* An index that only has the checksum of a former type is left to htable_rebuild_retyped_indexes. */
 static void
-refuse_unusable_indexes(Oid relid)
+refuse_unusable_indexes(const HtableMigration *migration, const HtableMapping *table)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_load_index_definitions(relid))
+	foreach(lc, table->own_indexes)
 	{
+		const HtableIndexDefinition *index = lfirst(lc);
 		const char *obstacle;
 
-		if (htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &obstacle) == NULL)
-			htable_refuse_bypass_of_indexes(relid, psprintf("Index \"%s\" would be unusable. %s",
-															((HtableIndexDefinition *) lfirst(lc))->name, obstacle),
-											RECREATE_HINT);
+		if (htable_make_own_index(table, index, &obstacle) == NULL &&
+			(htable_why_table_cannot_have_index(table, index) != NULL || !has_retyped_column(migration, table, index)))
+			htable_refuse_bypass_of_indexes(table->relid, psprintf("Index \"%s\" would be unusable. %s", index->name,
+																   obstacle), RECREATE_HINT);
 	}
 }
 
-/* May new options of this column give stored rows other entries? */
-static bool
-is_indexed_or_key(const HtableMapping *table, const HtableColumn *column)
+bool
+htable_column_is_indexed_or_key(const HtableMapping *table, const HtableColumn *column)
 {
 	bool		found = column->kind == HTABLE_COLUMN_KEY;
 
@@ -254,7 +284,7 @@ refuse_redeclared_columns(HtableMigration *migration, const HtableMapping *table
 	{
 		if (table->columns[i] == NULL || OidIsValid(unchanged[i].typid))
 			continue;
-		if (is_indexed_or_key(table, table->columns[i]))
+		if (htable_column_is_indexed_or_key(table, table->columns[i]))
 			htable_refuse_bypass_of_indexes(table->relid, psprintf("Entries depend on the options of column \"%s\".",
 																   table->columns[i]->name), RECREATE_HINT);
 		if (table->columns[i]->family.len > 0 && table->nfamilies > 1 &&
@@ -278,7 +308,7 @@ htable_migrate_check_indexes(HtableMigration *migration, const AlterTableStmt *s
 		return;
 	if (stmt != NULL && htable_statement_sets_named_option(stmt, "table_name, updatable, as_of, raw, snapshot"))
 		htable_check_declared_writer(relid, false);
-	if (htable_migrate_get_option(relid, 0, HTABLE_INDEX_DEFINITIONS) == NULL)
+	if (htable_built_indexes(htable_load_index_definitions(relid)) == NIL)
 		return;
 	table = htable_mapping_make(relid);
 	if (htable_pending_find(table->serverid, table->table_name) != NULL)
@@ -290,5 +320,5 @@ htable_migrate_check_indexes(HtableMigration *migration, const AlterTableStmt *s
 		  table->options->write_mode != HTABLE_WRITE_TRANSACTION)))
 		htable_refuse_bypass_of_indexes(relid, "They depend on an option that the statement changes.", RECREATE_HINT);
 	refuse_redeclared_columns(migration, table);
-	refuse_unusable_indexes(relid);
+	refuse_unusable_indexes(migration, htable_mapping_make(relid));
 }

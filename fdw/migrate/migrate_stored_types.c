@@ -45,6 +45,7 @@ typedef struct TypeChange
 	const DependentColumn *dependent;
 	Oid			read_as;		/* Built-in type as which the column is decoded. */
 	bool		is_in_missing;	/* The option "missing" has an affected value. */
+	bool		is_not_null;
 	FmgrInfo	domain_input;
 	void	   *domain_cache;
 } TypeChange;
@@ -198,6 +199,7 @@ type_change_affects_column(TypeChange *change, Relation rel)
 	if (column == NULL)
 		return search.mapping == NULL;
 	change->read_as = column->typid;
+	change->is_not_null = column->not_null;
 	change->is_in_missing = column->missing.data != NULL && !htable_codec_is_null(column->codec, column->missing) &&
 		column->codec->decode(column->codec, (const char *) column->missing.data, column->missing.len,
 							  &missing, NULL) &&
@@ -230,6 +232,11 @@ type_change_hint(const TypeChange *change)
 {
 	if (change->label == NULL)
 		return "Copy the values into a column of a new type.";
+	if (change->is_in_missing && !change->is_not_null)
+		return psprintf("Add the new label with ADD VALUE, and UPDATE the column in all rows. Then run ALTER FOREIGN "
+						"TABLE %s ALTER %s OPTIONS (DROP missing).",
+						DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(change->dependent->relid))),
+						quote_identifier(get_attname(change->dependent->relid, change->dependent->attnum, false)));
 	if (change->is_in_missing)
 		return "Add the new label with ADD VALUE, and UPDATE all rows. "
 			"Then DROP NOT NULL removes the column's option \"missing\", and you can SET NOT NULL again.";

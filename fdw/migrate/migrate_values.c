@@ -3,9 +3,10 @@
  *		Defaults and generated values of existing rows after ADD COLUMN, SET EXPRESSION and DROP NOT NULL.
  *
  * PostgreSQL would store a default in the rows of a local table.  Here the option `missing`
- * stands for it in rows that lack the cell.  That works only for one value in a NOT NULL
- * column, because NULL is an absent cell too.  Any other default is accepted only while the
- * table has no rows.  ALTER FOREIGN TABLE accepts it always, and reports the difference.
+ * stands for it in rows that lack the cell.  That works only for one value, and only if NULL is
+ * not an absent cell too: in a NOT NULL column, or in a moved table, which can give NULL a cell.
+ * Any other default is accepted only while the table has no rows.
+ * ALTER FOREIGN TABLE accepts it always, and reports the difference.
  */
 #include "migrate.h"
 
@@ -13,6 +14,7 @@
 
 #include "catalog/heap.h"
 #include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_coerce.h"
@@ -105,6 +107,31 @@ htable_migrate_set_missing_option(Oid relid, const HtableColumn *column, Datum v
 	return true;
 }
 
+/*
+ * Gives NULL a cell, so that an absent cell can stand for a default.  Returns false unless the column is in encoding
+ * "postgres", and none of its values can be the byte FF.  Other programs' tables keep their form of NULL, and so do
+ * indexed columns, since the checksum of an index covers it.
+ */
+static bool
+try_to_store_null_as_cell(const HtableMigration *migration, AttrNumber attnum)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+	const HtableMapping *mapping = htable_mapping_make(relid);
+	const HtableColumn *column = htable_mapping_column(mapping, attnum);
+	Oid			type = getBaseType(column->typid);
+
+	if (migration->may_skip_backfill || !htable_table_was_moved_to_hbase(relid))
+		return false;
+	if (column->codec->declares_null)
+		return true;
+	if (column->codec->encoding != HTABLE_ENCODING_POSTGRES || type == BYTEAOID || type == CHAROID ||
+		(GetDatabaseEncoding() == PG_SQL_ASCII && type_is_collatable(type)) ||
+		htable_column_is_indexed_or_key(mapping, column))
+		return false;
+	htable_migrate_set_option(relid, attnum, "null", "\\xFF");
+	return true;
+}
+
 /* ---- ADD COLUMN ---- */
 
 /*
@@ -140,7 +167,9 @@ store_default_in_missing_option(HtableMigration *migration, AttrNumber attnum, D
 		return;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		report_default_not_applied(migration, attnum, OBSTACLE_SHAPE);
-	else if (!htable_mapping_column(mapping, attnum)->not_null)
+	else if (!htable_mapping_column(mapping, attnum)->not_null &&
+			 (migration->may_skip_backfill || !htable_migration_has_rows(migration) ||
+			  !try_to_store_null_as_cell(migration, attnum)))
 		report_default_not_applied(migration, attnum, OBSTACLE_NULLABLE);
 	else if (!htable_migrate_set_missing_option(relid, htable_mapping_column(mapping, attnum), value) &&
 			 !migration->redeclares)
@@ -239,7 +268,9 @@ htable_drop_missing_option_if_nullable(HtableMigration *migration)
 			htable_column_is_only_reinterpreted(migration, attnum) ||
 			htable_migrate_get_option(relid, attnum, "missing") == NULL)
 			continue;
-		if (htable_migration_any_row_lacks_cell(migration, attnum))
+		if (!htable_migration_any_row_lacks_cell(migration, attnum))
+			htable_migrate_set_option(relid, attnum, "missing", NULL);
+		else if (!try_to_store_null_as_cell(migration, attnum))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("cannot allow NULL in column \"%s\" of foreign table \"%s\"",
@@ -248,6 +279,5 @@ htable_drop_missing_option_if_nullable(HtableMigration *migration)
 					 errhint("First write the cell into all rows: UPDATE %s SET %s = %s.",
 							 quote_identifier(RelationGetRelationName(migration->rel)), quote_identifier(name),
 							 quote_identifier(name))));
-		htable_migrate_set_option(relid, attnum, "missing", NULL);
 	}
 }

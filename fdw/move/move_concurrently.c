@@ -104,6 +104,7 @@ static void
 check_large_objects(MoveCall *call)
 {
 	call->move->obstacles = NIL;
+	call->move->consent = NULL;
 	htable_move_find_large_object_columns(call->move);
 	htable_move_raise_if_obstacles(call->move, psprintf("cannot move table \"%s\" to HBase", call->move->relname));
 }
@@ -395,7 +396,7 @@ follow_indexes(MoveCall *call)
 static void
 note_progress(MoveCall *call)
 {
-	int			indexes = list_length(call->move->indexes);
+	int			indexes = list_length(htable_built_indexes(call->move->indexes));
 	double		done = (call->state.blocks_done + 1.0) / (call->state.blocks + 1.0) + call->is_verified +
 		indexes - list_length(call->missing_indexes);
 
@@ -522,7 +523,8 @@ switch_tables(void *arg)
 	check_state(call);
 	htable_move_check_table(move);
 	if (match_indexes(call) != NIL ||
-		list_length(htable_load_index_definitions(call->state.copy)) != list_length(move->indexes))
+		list_length(htable_load_index_definitions(call->state.copy)) !=
+		list_length(htable_built_indexes(move->indexes)))
 		return false;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	(void) htable_move_apply_log(move, call->state.copy, snapshot, PG_INT64_MAX);
@@ -594,7 +596,7 @@ describe_move(void *arg)
 static void
 warn_of_missing_setup(MoveCall *call)
 {
-	htable_move_warn_of_missing_user_mappings(call->move, GetForeignServerByName(call->server_name, false));
+	htable_move_warn_of_missing_user_mappings(call->move, GetForeignServer(call->move->serverid));
 	htable_tell_of_preloading();
 }
 

@@ -87,9 +87,11 @@ htable_move_keep_index(HtableTableMove *move, Oid indexid)
 	if (!get_index_isvalid(indexid))
 		return "It is invalid.";
 	stmt = clone_index_stmt(move, indexid);
-	if ((obstacle = htable_why_index_is_unsupported(move->relid, stmt, &hint)) != NULL)
+	obstacle = htable_why_index_is_unsupported(move->relid, stmt, &hint);
+	if (obstacle != NULL && (!htable_index_can_be_unbuilt(stmt) ||
+							 (move->consent = htable_missing_consent_to_unbuilt(move->serverid)) != NULL))
 		return obstacle;
-	index = htable_index_definition_of(move->relid, stmt);
+	index = htable_index_definition_of(move->relid, stmt, obstacle != NULL);
 	index->name = get_rel_name(indexid);
 	index->comment = GetComment(indexid, RelationRelationId, 0);
 	index->constraint_comment = GetComment(constraint, ConstraintRelationId, 0);
@@ -102,7 +104,7 @@ htable_move_keep_index(HtableTableMove *move, Oid indexid)
 static void
 build_or_adopt_index(Oid relid, HtableIndexDefinition *index)
 {
-	if (index->id == NULL)
+	if (index->id == NULL || index->unbuilt != NULL)
 		htable_index_build(relid, index, false);
 	else
 		htable_index_store(relid, index->name, index);

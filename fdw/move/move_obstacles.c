@@ -605,5 +605,6 @@ htable_move_raise_if_obstacles(const HtableTableMove *move, const char *message)
 			 errmsg_internal("%s", message),
 			 errdetail_internal("%s", detail.data),
 			 script.len > 0 ?
-			 errhint("If you can do without what they remove, run these statements first:%s", script.data) : 0));
+			 errhint("%s%sIf you can do without what they remove, run these statements first:%s",
+					 move->consent != NULL ? move->consent : "", move->consent != NULL ? "\n" : "", script.data) : 0));
 }

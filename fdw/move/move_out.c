@@ -452,6 +452,7 @@ htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *k
 {
 	check_relkind_is_movable(move);
 	check_server_usage_privilege(move, server_name);
+	move->serverid = get_foreign_server_oid(server_name, false);
 	htable_migrate_lock_type(get_rel_type_id(move->relid));
 	choose_row_key_columns(move, key);
 	htable_move_waive_budget();

@@ -42,6 +42,8 @@ typedef struct HtableTableMove
 	/* Only moves to HBase use the following fields. */
 	List	   *key;			/* Numbers of the row key's columns; NIL while a key column has yet to be generated. */
 	Oid			key_index;		/* The unique index that the row key replaces, with its constraint; or InvalidOid. */
+	Oid			serverid;
+	char	   *consent;		/* A hint on how to keep the refused indexes as definitions, or NULL. */
 	bool		drops_indexes;
 	bool		packs;			/* The server has move_layout "packed". */
 	bool		is_concurrent;	/* This is one step of htable_move_concurrently. */

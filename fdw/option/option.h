@@ -341,6 +341,7 @@ typedef struct HtableServerOptions
 	char	   *bulk_storage;	/* Name of the foreign server whose storage stages bulk loads. */
 	char	   *bulk_url;
 	HtableLayout move_layout;
+	bool		unbuilt_indexes;
 	char	   *compression;	/* One of HTABLE_HBASE_CODECS in any case, or NULL. */
 	HtableTableOptions tables;	/* Only the options that tables inherit are set. */
 } HtableServerOptions;
@@ -526,7 +527,13 @@ typedef struct HtableIndexDefinition
 	char	   *constraint_comment;
 	bool		is_clustered;
 	bool		is_replica_identity;
+
+	/* The access method of an index that is only a definition, or NULL.  Its `columns` are then SQL expressions. */
+	char	   *unbuilt;
 } HtableIndexDefinition;
+
+/* Returns those of the definitions that are not unbuilt. */
+extern List *htable_built_indexes(const List *definitions);
 
 /* Convert between the option's value, or NULL, and a List of definitions.  Errors: 22023, 22P02. */
 extern List *htable_index_definitions_read(const char *value);

@@ -3,14 +3,13 @@
  *		Reads and writes the option index_definitions, which has the indexes that CREATE INDEX has made.
  *
  * The value is {"format": 1, "indexes": [...]}, with an object for each index.  Empty and false members are left out.
+ * Format 2 adds the member "unbuilt", and is written only if an index has it.  So release 1.8 refuses just such tables.
  */
 #include "option_table.h"
 
 #include "utils/builtins.h"
 #include "utils/json.h"
 #include "utils/jsonb.h"
-
-#define DEFINITIONS_FORMAT	"1"
 
 #define MEMBER(name, type, field)	{name, type, offsetof(HtableIndexDefinition, field)}
 
@@ -37,6 +36,7 @@ static const struct
 	MEMBER("constraint_comment", jbvString, constraint_comment),
 	MEMBER("clustered", jbvBool, is_clustered),
 	MEMBER("replica_identity", jbvBool, is_replica_identity),
+	MEMBER("unbuilt", jbvString, unbuilt),
 };
 
 static void
@@ -106,6 +106,7 @@ read_definition(const JsonbValue *object)
 	require(index->name != NULL && index->name[0] != '\0' && strlen(index->name) < NAMEDATALEN, "name");
 	require(index->id != NULL && htable_is_index_id(index->id), "id");
 	require(index->columns != NIL, "columns");
+	require(index->unbuilt == NULL || !index->is_unique, "unbuilt");
 	require(index->modifiers == NIL || list_length(index->modifiers) == list_length(index->columns), "modifiers");
 	return index;
 }
@@ -115,13 +116,16 @@ htable_index_definitions_read(const char *value)
 {
 	List	   *definitions = NIL;
 	const JsonbValue *member;
+	const char *format;
 	Jsonb	   *json;
 
 	if (value == NULL)
 		return NIL;
 	json = DatumGetJsonbP(DirectFunctionCall1(jsonb_in, CStringGetDatum(value)));
 	member = find_member(&json->root, "format", jbvNumeric);
-	require(member != NULL && strcmp(numeric_normalize(member->val.numeric), DEFINITIONS_FORMAT) == 0, "format");
+	require(member != NULL, "format");
+	format = numeric_normalize(member->val.numeric);
+	require(strcmp(format, "1") == 0 || strcmp(format, "2") == 0, "format");
 	member = find_member(&json->root, "indexes", jbvBinary);
 	require(member != NULL && JsonContainerSize(member->val.binary.data) > 0, "indexes");
 	for (uint32 i = 0; i < JsonContainerSize(member->val.binary.data); i++)
@@ -169,12 +173,27 @@ htable_index_definitions_write(const List *definitions)
 {
 	StringInfo	out = makeStringInfo();
 
+	appendStringInfo(out, "{\"format\": %d, \"indexes\": [",
+					 list_length(htable_built_indexes(definitions)) < list_length(definitions) ? 2 : 1);
 	for (int i = 0; i < list_length(definitions); i++)
 	{
-		appendStringInfoString(out, i == 0 ? "{\"format\": " DEFINITIONS_FORMAT ", \"indexes\": [" : ", ");
+		appendStringInfoString(out, i == 0 ? "" : ", ");
 		write_definition(out, list_nth(definitions, i));
 	}
 	return definitions != NIL ? psprintf("%s]}", out->data) : NULL;
+}
+
+List *
+htable_built_indexes(const List *definitions)
+{
+	List	   *built = NIL;
+
+	for (int i = 0; i < list_length(definitions); i++)
+	{
+		if (((HtableIndexDefinition *) list_nth(definitions, i))->unbuilt == NULL)
+			built = lappend(built, list_nth(definitions, i));
+	}
+	return built;
 }
 
 HtableIndexDefinition *

@@ -470,12 +470,13 @@ htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_
 
 	cost_qual_eval(&quals, list_concat_copy(param_info != NULL ? param_info->ppi_clauses : NIL, rel->baserestrictinfo), root);
 	*rows = param_info != NULL ? Min(param_info->ppi_rows, entries) : rel->rows;
-	*startup = 2 * can->call_cost + BUCKET_COST * more_buckets + quals.startup + rel->reltarget->cost.startup;
+	*startup = (2 + use->more_indexes) * can->call_cost + BUCKET_COST * more_buckets + quals.startup +
+		rel->reltarget->cost.startup;
 	*total = *startup + search + entries * (can->key_cost + info->row.read + quals.per_tuple) +
 		*rows * (info->row.send + cpu_tuple_cost + rel->reltarget->cost.per_tuple);
 	if (use->order.sorted_parts > 0)
 		*total += *rows * 2 * cpu_operator_cost * log2(*rows + 1);
-	else if (param_info == NULL && !htable_wants_any_first_rows(root, rel))
+	else if (param_info == NULL && (use->arms != NIL || !htable_wants_any_first_rows(root, rel)))
 		*startup += search;
 }
 

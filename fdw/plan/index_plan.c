@@ -4,6 +4,8 @@
  *
  * The clauses are classified a second time, against the index's key.  All of them are still applied when the table is
  * read, so the index may return any superset of the matching entries.
+ *
+ * For the same reason an OR can be served by a "union" of searches, one for each of its arms.
  */
 #include "plan.h"
 #include "fdw/statistics/constraints.h"
@@ -152,12 +154,159 @@ htable_index_fits_work_mem(double entries)
 	return entries * HTABLE_INDEX_KEY_OVERHEAD_BYTES <= work_mem * 1024.0;
 }
 
+/* Are the operands of the index's conditions known, so that the estimate is of these values? */
+static bool
+has_known_operands(PlannerInfo *root, const HtableIndexUse *use)
+{
+	ListCell   *lc;
+
+	foreach(lc, use->classified->exprs)
+	{
+		if (!IsA(estimate_expression_value(root, lfirst(lc)), Const))
+			return false;
+	}
+	return true;
+}
+
+double
+htable_index_passing_share(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
+{
+	return htable_selectivity_of_core(root, rel, list_difference_ptr(rel->baserestrictinfo, use->rinfos));
+}
+
+/* Returns the number of rows that the query's LIMIT takes from among those that the index lists. */
+static double
+entries_for_limit(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
+{
+	double		passing = htable_index_passing_share(root, rel, use);
+
+	return htable_expected_limit(root) / Max(passing, 1 / Max(rel->tuples, 1));
+}
+
+/* ---- unions ---- */
+
+/* Returns the search for an arm of an OR: by single row keys, or else by the narrowest own index.  May return NULL. */
+static HtableIndexUse *
+match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *arm, List *other_clauses)
+{
+	List	   *own = is_andclause(arm) ? ((BoolExpr *) arm)->args : list_make1(arm);
+	List	   *rinfos = list_concat_copy(own, other_clauses);
+	HtableIndexUse *best = match_clauses_to_index(root, rel, row_key, rinfos);
+	ListCell   *lc;
+
+	if (best->classified->keys > 0 && best->classified->computed == NIL)
+	{
+		best->entries = Min(best->entries, best->classified->keys);
+		return best;
+	}
+	best = NULL;
+	foreach(lc, ((HtableRelInfo *) rel->fdw_private)->indexes)
+	{
+		const HtableIndex *index = lfirst(lc);
+		HtableIndexUse *use = index->definition != NULL ? match_clauses_to_index(root, rel, index, rinfos) : NULL;
+
+		if (use != NULL && index_serves_clauses(rel, use, own) && (best == NULL || use->entries < best->entries))
+			best = use;
+	}
+	return best;
+}
+
+/* Returns the union for an OR among `rinfos`, or NULL if an arm has no search, or if one key serves all. */
+static HtableIndexUse *
+match_arms(PlannerInfo *root, RelOptInfo *rel, RestrictInfo *or_clause, List *rinfos)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	HtableIndex *row_key = memcpy(palloc_object(HtableIndex), &(HtableIndex) {"",.entries = info->mapping},
+								  sizeof(HtableIndex));
+	List	   *other_clauses = list_delete_ptr(list_copy(rinfos), or_clause);
+	HtableIndexUse *use = palloc0_object(HtableIndexUse);
+	HtableClauses *classified = palloc0_object(HtableClauses);
+	List	   *arms = NIL;
+	ListCell   *index;
+	ListCell   *lc;
+
+	foreach(lc, ((BoolExpr *) or_clause->orclause)->args)
+	{
+		arms = lappend(arms, match_arm(root, rel, row_key, lfirst(lc), other_clauses));
+		if (llast(arms) == NULL)
+			return NULL;
+	}
+	foreach(index, lappend(list_copy(info->indexes), row_key))
+	{
+		int			before = list_length(use->arms);
+
+		foreach(lc, arms)
+		{
+			const HtableIndexUse *arm = lfirst(lc);
+
+			if (arm->index != lfirst(index))
+				continue;
+			use->arms = lappend(use->arms, lfirst(lc));
+			use->entries += arm->entries;
+			classified->exprs = list_concat(classified->exprs, arm->classified->exprs);
+		}
+		use->more_indexes += before > 0 && list_length(use->arms) > before && lfirst(index) != row_key;
+	}
+	use->index = ((HtableIndexUse *) linitial(use->arms))->index;
+	use->rinfos = list_make1(or_clause);
+	classified->rinfos = rinfos;
+	use->classified = classified;
+	if (use->index == ((HtableIndexUse *) llast(use->arms))->index &&
+		(use->index == row_key ||
+		 index_serves_clauses(rel, match_clauses_to_index(root, rel, use->index, rinfos), use->rinfos)))
+		return NULL;
+	return use;
+}
+
+/* Returns the number of entries that cost as much as a search with its further RPCs. */
+static double
+effort_of_search(const HtableIndexUse *use)
+{
+	return use->entries + use->more_indexes * HTABLE_READ_COST_IN_ROWS;
+}
+
+/* Returns the cheapest union for one of the clauses `wanted`, or NULL. */
+static HtableIndexUse *
+choose_union(PlannerInfo *root, RelOptInfo *rel, List *wanted, List *rinfos)
+{
+	HtableIndexUse *best = NULL;
+	ListCell   *lc;
+
+	foreach(lc, htable_enable_index_union && rel->lateral_relids == NULL ? wanted : NIL)
+	{
+		HtableIndexUse *use = restriction_is_or_clause(lfirst(lc)) ? match_arms(root, rel, lfirst(lc), rinfos) : NULL;
+
+		if (use != NULL && (best == NULL || effort_of_search(use) < effort_of_search(best)))
+			best = use;
+	}
+	return best;
+}
+
+/*
+ * Is the union's worst case bearable?  If its estimate is a guess and proves wrong, it reads some entries in vain
+ * before it scans the table.  That must not more than double the cost of the scan.
+ */
+static bool
+union_is_worth_its_risk(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+
+	return htable_index_fits_work_mem(use->entries) &&
+		((info->analyzed && has_known_operands(root, use)) ||
+		 info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW ||
+		 htable_cost_rows_read(root, rel, &info->restrictions) >=
+		 MIN_ENTRIES_TO_GIVE_UP + (use->more_indexes + 1) * HTABLE_READ_COST_IN_ROWS);
+}
+
+/* ---- the choice ---- */
+
 HtableIndexUse *
 htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	bool		in_batches = join_clauses == NIL && htable_wants_any_first_rows(root, rel);
 	HtableIndexUse *best = NULL;
+	HtableIndexUse *united;
 	List	   *rinfos;
 	List	   *wanted;
 	ListCell   *lc;
@@ -177,7 +326,13 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 			(best == NULL || use->entries < best->entries))
 			best = use;
 	}
-	return best;
+	united = join_clauses != NIL ? NULL :
+		choose_union(root, rel, list_difference_ptr(wanted, best != NULL ? best->rinfos : NIL), rinfos);
+	if (united == NULL || !union_is_worth_its_risk(root, rel, united))
+		return best;
+	/* A union reads all its entries, but a single index only as many as a LIMIT needs. */
+	return best == NULL || effort_of_search(united) <
+		(in_batches ? Min(best->entries, entries_for_limit(root, rel, best)) : best->entries) ? united : best;
 }
 
 /* Does the query need only the first rows of the relation, in an order that the row key may not give by itself? */
@@ -193,21 +348,6 @@ wants_first_rows_in_order(PlannerInfo *root, RelOptInfo *rel)
 	return !(IS_OTHER_REL(rel) && info->has_changing_hash) && !htable_may_merge_by_query_order(root, rel) &&
 		(clauses_an_index_could_serve(&info->restrictions) != NIL ||
 		 htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false).pathkeys == NIL);
-}
-
-double
-htable_index_passing_share(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
-{
-	return htable_selectivity_of_core(root, rel, list_difference_ptr(rel->baserestrictinfo, use->rinfos));
-}
-
-/* Returns the number of rows that the query's LIMIT takes from among those that the index lists. */
-static double
-entries_for_limit(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
-{
-	double		passing = htable_index_passing_share(root, rel, use);
-
-	return htable_expected_limit(root) / Max(passing, 1 / Max(rel->tuples, 1));
 }
 
 HtableIndexUse *
@@ -285,26 +425,37 @@ clauses_fix_all_indexed_cells(const HtableIndexUse *use, const HtableMapping *ta
 HtableIndexUse *
 htable_index_rematch(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *chosen, List *clauses)
 {
-	HtableIndexUse *use = chosen != NULL ? match_clauses_to_index(root, rel, chosen->index, clauses) : NULL;
+	HtableIndexUse *use;
 
-	if (use != NULL)
-		use->order = chosen->order;
+	if (chosen == NULL)
+		return NULL;
+	if (chosen->arms != NIL)
+		return list_member_ptr(clauses, linitial(chosen->rinfos)) ?
+			match_arms(root, rel, linitial(chosen->rinfos), clauses) : choose_union(root, rel, clauses, clauses);
+	use = match_clauses_to_index(root, rel, chosen->index, clauses);
+	use->order = chosen->order;
 	return use;
 }
 
-/* Returns the items of HtableIndexPlanItem that each index of a scan has. */
+/* Returns the items of HtableIndexPlanItem that each index of a scan has.  A union has those of its first arm. */
 static List *
 describe_index_in_plan(const HtableIndexUse *use, const HtableMapping *table, List **exprs)
 {
 	const HtableIndex *index = use->index;
 	List	   *identity = list_make3_int((int) index->relid, (int) (index->fingerprint >> 32),
 										  (int) index->fingerprint);
-	/* The list's members are in the order of the enum HtableIndexPlanItem. */
-	List	   *planned = list_make5(makeString(pstrdup(index->name)), identity, index->layout, use->conds,
-									 makeInteger(list_length(*exprs)));
+	List	   *arms = NIL;
+	List	   *planned;
 
+	for (int i = 0; i < list_length(use->arms); i++)
+		arms = lappend(arms, describe_index_in_plan(list_nth(use->arms, i), table, exprs));
+	if (arms != NIL)
+		return lappend(list_copy_head(linitial(arms), HTABLE_INDEX_ARMS), arms);
+	/* The list's members are in the order of the enum HtableIndexPlanItem. */
+	planned = list_make5(makeString(pstrdup(index->name)), identity, index->layout, use->conds,
+						 makeInteger(list_length(*exprs)));
 	*exprs = list_concat(*exprs, use->classified->exprs);
-	return lappend(planned, makeBoolean(clauses_fix_all_indexed_cells(use, table)));
+	return lappend(lappend(planned, makeBoolean(clauses_fix_all_indexed_cells(use, table))), NIL);
 }
 
 /* Returns HTABLE_INDEX_MAX_ENTRIES.  A scan of the table must be allowed, and its size must be more than a guess. */
@@ -324,20 +475,6 @@ entries_worth_reading(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *
 	return Max(most, MIN_ENTRIES_TO_GIVE_UP);
 }
 
-/* Are the operands of the index's conditions known, so that the estimate is of these values? */
-static bool
-has_known_operands(PlannerInfo *root, const HtableIndexUse *use)
-{
-	ListCell   *lc;
-
-	foreach(lc, use->classified->exprs)
-	{
-		if (!IsA(estimate_expression_value(root, lfirst(lc)), Const))
-			return false;
-	}
-	return true;
-}
-
 bool
 htable_index_bounds_page(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
 {
@@ -347,7 +484,7 @@ htable_index_bounds_page(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUs
 	bool		is_known;
 	double		passed_over;
 
-	if (!htable_wants_any_first_rows(root, rel))
+	if (!htable_wants_any_first_rows(root, rel) || use->arms != NIL)
 		return is_selective && htable_is_all_of_query(root, rel) &&
 			info->mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW;
 	/* An index that is not known to be selective is safer than the scan only if its first entries are sure to match. */
@@ -383,6 +520,8 @@ htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_pa
 	bool		has_slices = is_page && cx->mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW &&
 		(is_ordered || cx->mapping->options->salt_buckets <= 1);
 	double		most = entries_worth_reading(cx->root, cx->rel, use, is_page && !has_slices);
+	List	   *unserved = list_difference_ptr(wanted, use->rinfos);
+	const HtableIndexUse *united = choose_union(cx->root, cx->rel, unserved, rinfos);
 	List	   *alternatives = NIL;
 	ListCell   *lc;
 
@@ -390,9 +529,11 @@ htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_pa
 	{
 		HtableIndexUse *other = match_clauses_to_index(cx->root, cx->rel, lfirst(lc), rinfos);
 
-		if (index_serves_clauses(cx->rel, other, list_difference_ptr(wanted, use->rinfos)))
+		if (index_serves_clauses(cx->rel, other, unserved))
 			alternatives = lappend(alternatives, describe_index_in_plan(other, cx->mapping, &cx->exprs));
 	}
+	if (united != NULL)
+		alternatives = lappend(alternatives, describe_index_in_plan(united, cx->mapping, &cx->exprs));
 	planned = lappend(planned, makeInteger((int) Min(expected, PG_INT32_MAX)));
 	planned = lappend(planned, makeInteger(most == 0 ? 0 : (int) Min(Max(most, expected), PG_INT32_MAX)));
 	return lappend(list_concat(planned, describe_first_slice(cx, use, has_slices)), alternatives);

@@ -755,7 +755,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	if (index != NULL)
 	{
 		bool		in_batches = index->order.sorted_parts > 0 ||
-			(htable_enable_index_batches && stops_early && path->path.pathkeys == NIL && target == NIL);
+			(htable_enable_index_batches && stops_early && path->path.pathkeys == NIL && target == NIL &&
+			 index->arms == NIL);
 
 		items[HTABLE_PRIVATE_INDEX] = htable_index_plan(&cx, index, stops_early && !in_batches,
 														path->path.pathkeys != NIL);

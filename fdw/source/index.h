@@ -45,8 +45,10 @@ typedef enum HtableIndexPlanItem
 	HTABLE_INDEX_FIRST_EXPR,
 	/* Boolean: each indexed cell has one value, so a matching row has one possible entry. */
 	HTABLE_INDEX_IS_FIXED,
+	/* List of Lists like this one: the searches that replace this one for an OR; see HtableIndexUse.arms. */
+	HTABLE_INDEX_ARMS,
 
-	/* The members of HTABLE_INDEX_ALTERNATIVES lack the following items. */
+	/* The members of HTABLE_INDEX_ARMS and HTABLE_INDEX_ALTERNATIVES lack the following items. */
 	HTABLE_INDEX_EXPECTED_ENTRIES,	/* Integer: the number of entries up to which the planner's choice stands. */
 	HTABLE_INDEX_MAX_ENTRIES,	/* Integer: the number of entries beyond which a table scan is cheaper; 0 if unknown. */
 	HTABLE_INDEX_SLICE_ROWS,	/* Integer: for a page, the rows of the first slice of the table; otherwise 0. */

@@ -14,6 +14,9 @@
  * A row that changes meanwhile may move its entry from the unread part of the ranges to the part that has been read.
  * A raw scan still finds the deleted entry, unless a major compaction has removed it.  Phoenix's mark for unverified
  * entries is ignored, since after a failed write the only right entry has it.
+ *
+ * For an OR, the stage unites the keys of several indexes and of the row key.  A row may then also move from an index
+ * that is read later to one that has been read, so all are scanned raw.
  */
 #include "index.h"
 
@@ -64,6 +67,7 @@ typedef struct IndexSearch
 	size_t		nkeys;
 	size_t		capacity;
 	Size		bytes;
+	int64		nentries;		/* Entries that have been read, in all indexes of a union. */
 	int64		ndeleted;		/* Entries that were deleted long ago, for which no row is fetched. */
 	rc_bytes	last_entry;		/* The entry that reached the limit, without its salt; otherwise empty. */
 } IndexSearch;
@@ -213,7 +217,7 @@ fall_back_or_raise_index_error(const HtableScanDesc *desc, HtableIndex *index, c
  * useless.
  */
 static const char *
-collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search)
+collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search, HtableIndex *index)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry", ALLOCSET_SMALL_SIZES);
@@ -221,8 +225,7 @@ collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search)
 	 * In an application's index, a delete marker may have the timestamp of the deleted cells rather than the time of
 	 * the deletion, so deleted entries of any age count.
 	 */
-	int64		since = OidIsValid(search->index->relid) ? 0 : stage->first_read_at - USE_DELETED_INDEX_ENTRIES_FOR_MS;
-	int64		nentries = 0;
+	int64		since = OidIsValid(index->relid) ? 0 : stage->first_read_at - USE_DELETED_INDEX_ENTRIES_FOR_MS;
 	const rc_row *entry;
 	StringInfoData buffer;
 	rc_error	err;
@@ -238,15 +241,15 @@ collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search)
 		CHECK_FOR_INTERRUPTS();
 		if (entry == NULL)
 			return NULL;
-		if (++nentries == search->limit)
-			search->last_entry = htable_bytes_copy(htable_salt_skip(search->index->entries, entry->key));
+		if (++search->nentries == search->limit)
+			search->last_entry = htable_bytes_copy(htable_salt_skip(index->entries, entry->key));
 		if (index_entry_deleted_before(entry, since))
 		{
 			search->ndeleted++;
 			continue;
 		}
 		caller = MemoryContextSwitchTo(scratch);
-		is_valid = htable_row_key_from_index_entry(search->index, desc->mapping, entry->key, &buffer);
+		is_valid = htable_row_key_from_index_entry(index, desc->mapping, entry->key, &buffer);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(scratch);
 		key = (rc_bytes) {(const uint8_t *) buffer.data, buffer.len};
@@ -255,20 +258,20 @@ collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search)
 		if (!add_candidate_row_key(search, key))
 			return too_many_keys;
 	}
-	return fall_back_or_raise_index_error(desc, search->index, &err);
+	return fall_back_or_raise_index_error(desc, index, &err);
 }
 
 /* Adds the rows that the transaction may have given an entry in the part of the ranges that has been read. */
 static bool
-add_uncommitted_row_keys(IndexSearch *search, const HtableRangeSet *ranges)
+add_uncommitted_row_keys(IndexSearch *search, const HtableIndex *index, const HtableRangeSet *ranges)
 {
 	if (search->last_entry.len > 0 && search->batch == NULL)
 		return true;
 	if (search->last_entry.len > 0)
 		ranges = htable_ranges_intersect(ranges, htable_ranges_compare(search->batch->reversed ? HTABLE_GE : HTABLE_LE,
 																	   search->last_entry));
-	return htable_uncommitted_entries_visit(search->index, ranges, add_candidate_row_key, search) &&
-		htable_uncommitted_entries_visit(search->index, NULL, add_candidate_row_key, search);
+	return htable_uncommitted_entries_visit(index, ranges, add_candidate_row_key, search) &&
+		htable_uncommitted_entries_visit(index, NULL, add_candidate_row_key, search);
 }
 
 /* Returns the reason why the index is unusable now; NULL if it is usable. */
@@ -285,50 +288,111 @@ why_index_is_unusable(IndexStage *stage, HtableIndex *index)
 	return obstacle != NULL ? stop_using_index(index, obstacle, true) : NULL;
 }
 
+/* Adds the row keys of an index's entries in these ranges.  Returns NULL, or why the search cannot be completed. */
+static const char *
+read_entries(IndexStage *stage, const HtableRequest *request, IndexSearch *search, HtableIndex *index,
+			 HtableRangeSet *ranges)
+{
+	HtableScanDesc *desc = stage->source.desc;
+	const char *obstacle;
+	rc_read		read = {
+		.raw = request->entries != NULL || !boolVal(list_nth(search->planned, HTABLE_INDEX_IS_FIXED)) ||
+		list_nth(search->planned, HTABLE_INDEX_ARMS) != NULL,
+		.any_order = search->batch == NULL,.reversed = search->batch != NULL && search->batch->reversed,
+		.limit = search->limit > 0 ? search->limit - search->nentries : 0
+	};
+
+	ranges = htable_ranges_keys(ranges);
+	if (ranges->nranges == 0)
+		return NULL;
+	htable_fill_key_read(&read, desc->connection, index->entries, ranges, &request->read);
+	stage->fetch = (HtableFetch) {desc->connection, index->entries->table_name, &desc->counters.stats};
+	htable_fetch_open(&stage->fetch, &read);
+	obstacle = collect_row_keys_of_entries(stage, search, index);
+	htable_fetch_close(&stage->fetch, false);
+	if (obstacle == NULL && index->definition != NULL && !add_uncommitted_row_keys(search, index, ranges))
+		obstacle = too_many_keys;
+	/* Check the index again, since a rebuild may have emptied it while it was being read. */
+	if (obstacle == NULL)
+		obstacle = why_index_is_unusable(stage, index);
+	return obstacle == NULL && search->last_entry.len > 0 ? too_many_entries : obstacle;
+}
+
+static const char *
+add_single_row_keys(IndexSearch *search, HtableRangeSet *keys)
+{
+	keys = htable_ranges_keys(keys);
+	for (int i = 0; i < keys->nranges; i++)
+	{
+		if (!htable_range_is_point(&keys->ranges[i]))
+			return "An arm of the OR has a range of row keys.";
+	}
+	keys = htable_salt_ranges(search->table, keys);
+	for (int i = 0; i < keys->nranges; i++)
+	{
+		if (!add_candidate_row_key(search, keys->ranges[i].lower))
+			return too_many_keys;
+	}
+	return NULL;
+}
+
+static const char *
+name_of_arm(const List *arms, int i)
+{
+	return strVal(list_nth(list_nth(arms, i), HTABLE_INDEX_NAME));
+}
+
+/* Adds the row keys of all arms of a union.  The arms of one index share a read. */
+static const char *
+read_arms(IndexStage *stage, const HtableRequest *request, IndexSearch *search, const List *arms)
+{
+	HtableMapping *table = stage->source.desc->mapping;
+	HtableIndex row_key = {.entries = table};
+	const char *obstacle = NULL;
+
+	for (int first = 0, end = 0; first < list_length(arms) && obstacle == NULL; first = end)
+	{
+		HtableIndex *index = first == 0 ? search->index : name_of_arm(arms, first)[0] == '\0' ? &row_key :
+			htable_index_rebuild_from_plan(table, list_nth(arms, first));
+		List	   *ranges = NIL;
+
+		if (first > 0 && index != &row_key && (obstacle = why_index_is_unusable(stage, index)) != NULL)
+			return stop_using_index(search->index, obstacle, false);
+		for (; end < list_length(arms) && strcmp(name_of_arm(arms, end), name_of_arm(arms, first)) == 0; end++)
+			ranges = lappend(ranges, key_ranges_of_index(list_nth(arms, end), index, &request->values));
+		obstacle = index == &row_key ? add_single_row_keys(search, htable_ranges_union(ranges)) :
+			read_entries(stage, request, search, index, htable_ranges_union(ranges));
+		search->index->is_lost |= index->is_lost;
+	}
+	return obstacle;
+}
+
 /*
- * Reads an index into search->keys, and returns NULL if they are complete.  Otherwise returns the reason, which is
- * too_many_entries if only the limit has ended the read.
+ * Reads an index or a union into search->keys, and returns NULL if they are complete.  Otherwise returns the reason,
+ * which is too_many_entries if only the limit has ended the read.
  */
 static const char *
 search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
 {
 	const char *obstacle = why_index_is_unusable(stage, search->index);
-	HtableRangeSet *ranges;
+	const List *arms = list_nth(search->planned, HTABLE_INDEX_ARMS);
 	MemoryContext caller;
 
+	Assert(arms == NIL || (search->batch == NULL && request->entries == NULL));
 	search->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates", ALLOCSET_DEFAULT_SIZES);
 	if (obstacle != NULL)
 		return obstacle;
 	caller = MemoryContextSwitchTo(search->context);
-	ranges = search->batch != NULL ? search->batch->ranges : request->entries != NULL ? request->entries :
-		key_ranges_of_index(search->planned, search->index, &request->values);
-	ranges = htable_ranges_keys(ranges);
 	search->table = stage->source.desc->mapping;
 	search->wanted = request->ranges;
 	search->capacity = 16;
 	search->keys = palloc_array(rc_range, search->capacity);
-	if (ranges->nranges > 0)
-	{
-		HtableScanDesc *desc = stage->source.desc;
-		rc_read		read = {
-			.raw = request->entries != NULL || !boolVal(list_nth(search->planned, HTABLE_INDEX_IS_FIXED)),
-			.any_order = search->batch == NULL,.reversed = search->batch != NULL && search->batch->reversed,
-			.limit = search->limit
-		};
-
-		htable_fill_key_read(&read, desc->connection, search->index->entries, ranges, &request->read);
-		stage->fetch = (HtableFetch) {desc->connection, search->index->entries->table_name, &desc->counters.stats};
-		htable_fetch_open(&stage->fetch, &read);
-		obstacle = collect_row_keys_of_entries(stage, search);
-		htable_fetch_close(&stage->fetch, false);
-		if (obstacle == NULL && search->index->definition != NULL && !add_uncommitted_row_keys(search, ranges))
-			obstacle = too_many_keys;
-		/* Check the index again, since a rebuild may have emptied it while it was being read. */
-		if (obstacle == NULL)
-			obstacle = why_index_is_unusable(stage, search->index);
-	}
+	obstacle = arms != NIL ? read_arms(stage, request, search, arms) :
+		read_entries(stage, request, search, search->index,
+					 search->batch != NULL ? search->batch->ranges : request->entries != NULL ? request->entries :
+					 key_ranges_of_index(search->planned, search->index, &request->values));
 	MemoryContextSwitchTo(caller);
-	return obstacle == NULL && search->last_entry.len > 0 ? too_many_entries : obstacle;
+	return obstacle;
 }
 
 /* ---- other ways to the rows ---- */
@@ -602,11 +666,19 @@ index_stage_explain(HtableSource *source, HtableExplainSection part, const Htabl
 {
 	const char *not_used_reason = ((IndexStage *) source)->not_used_reason;
 	const List *batches = htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX_BATCHES);
+	const List *arms = index_plan_item(source->desc, HTABLE_INDEX_ARMS);
+	const char *names = strVal(index_plan_item(source->desc, HTABLE_INDEX_NAME));
 
 	if (part != HTABLE_EXPLAIN_QUALS)
 		return;
-	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key",
-											   strVal(index_plan_item(source->desc, HTABLE_INDEX_NAME))), es);
+	for (int i = 1; i < list_length(arms); i++)
+	{
+		const char *name = name_of_arm(arms, i);
+
+		if (strcmp(name, name_of_arm(arms, i - 1)) != 0)
+			names = psprintf("%s or %s%s", names, name[0] != '\0' ? "index " : "row key", name);
+	}
+	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key", names), es);
 	if (batches != NIL)
 		ExplainPropertyText("Index Batches", intVal(list_nth(batches, HTABLE_BATCHES_SORTED_PARTS)) > 0 ?
 							"in the order of the query, up to its LIMIT" : "until the query stops", es);

@@ -486,7 +486,7 @@ read_mapping(Oid relid, const HtableColumnType *types)
 	complete_keys(mapping, table);
 	htable_complete_packed_cells(mapping);
 	collect_families(mapping, table);
-	mapping->own_indexes = htable_index_definitions_read(table->index_definitions);
+	mapping->own_indexes = htable_built_indexes(htable_index_definitions_read(table->index_definitions));
 	return mapping;
 }
 

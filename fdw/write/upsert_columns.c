@@ -287,7 +287,8 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bi
 	{
 		for (int attnum = -1;
 			 (attnum = bms_next_member(((ExprInputColumns *) lfirst(lc))->unwritten_attnos, attnum)) >= 0;)
-			htable_encoder_set_cleared(modify->insert->encoder, attnum, is_timed && bms_is_member(attnum, assumed));
+			htable_encoder_set_cleared(modify->insert->encoder, attnum, is_timed && bms_is_member(attnum, assumed) &&
+									   htable_mapping_column(modify->mapping, attnum)->missing.data == NULL);
 	}
 	return assumed;
 }

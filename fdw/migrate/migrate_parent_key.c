@@ -1,0 +1,102 @@
+/*
+ * migrate_parent_key.c
+ *		ALTER TABLE on the primary key of htable_add_parent, which only shows the row key.
+ *
+ * PostgreSQL refuses to change that key, but its errors speak of partitions that the application has never made.  The
+ * errors here replace them, and keep their SQLSTATEs.
+ */
+#include "migrate.h"
+
+#include "access/sysattr.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "catalog/pg_constraint.h"
+#include "commands/tablecmds.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+/* Returns the names of the row key's columns as String nodes. */
+static List *
+row_key_columns(Oid partition)
+{
+	const HtableMapping *mapping = htable_mapping_make(partition);
+	List	   *names = NIL;
+
+	for (int i = 0; i < mapping->nkeys; i++)
+		names = lappend(names, makeString(pstrdup(mapping->keys[i].column->name)));
+	return names;
+}
+
+static bool
+has_partition_key(Oid parent, List *names)
+{
+	return list_member(names, makeString(linitial(htable_query(parent, "SELECT attname FROM pg_partitioned_table "
+															   "JOIN pg_attribute ON attrelid = partrelid "
+															   "AND attnum = partattrs[0] WHERE partrelid = $1"))));
+}
+
+static void
+refuse_new_type(Oid parent, char *column, const Bitmapset *primary_key)
+{
+	bool		is_partitioned = has_partition_key(parent, list_make1(makeString(column)));
+
+	if (is_partitioned || bms_is_member(get_attnum(parent, column) - FirstLowInvalidHeapAttributeNumber, primary_key))
+		ereport(ERROR,
+				(errcode(is_partitioned ? ERRCODE_INVALID_TABLE_DEFINITION : ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("cannot change the type of key column \"%s\" of table \"%s\"", column, get_rel_name(parent)),
+				 errdetail("The table is a parent that htable_add_parent() has put over a foreign table."),
+				 errhint("Call htable_remove_parent(), repeat the statement, and call htable_add_parent() again.")));
+}
+
+/* PostgreSQL accepts the key with ONLY, which must not affect other subcommands. */
+static void
+add_primary_key(AlterTableStmt *stmt, Oid parent, List *columns)
+{
+	List	   *row_key = row_key_columns(get_default_partition_oid(parent));
+	bool		is_row_key = list_length(columns) == list_length(row_key) && list_difference(row_key, columns) == NIL;
+
+	if (is_row_key && list_length(stmt->cmds) == 1)
+		stmt->relation->inh = false;
+	else
+		ereport(ERROR,
+				(errcode(has_partition_key(parent, columns) ? ERRCODE_WRONG_OBJECT_TYPE : ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot add this primary key to table \"%s\"", get_rel_name(parent)),
+				 errdetail("Its rows are in HBase, where their row key is the only possible primary key."),
+				 errhint("Add the row key's columns as the primary key in a statement of their own. For another key, "
+						 "copy the rows into a new table.")));
+}
+
+void
+htable_migrate_check_key_of_parent(AlterTableStmt *stmt)
+{
+	Oid			parent = RangeVarGetRelid(stmt->relation, NoLock, true);
+	Oid			constraint;
+	Bitmapset  *primary_key;
+	ListCell   *lc;
+
+	if (get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE || IsBinaryUpgrade || htable_dump_is_being_restored() ||
+		InSecurityRestrictedOperation() || htable_added_parent(get_default_partition_oid(parent)) != parent ||
+		AlterTableLookupRelation(stmt, AccessShareLock) != parent)
+		return;
+	primary_key = get_primary_key_attnos(parent, true, &constraint);
+	foreach(lc, stmt->cmds)
+	{
+		const AlterTableCmd *command = lfirst(lc);
+		const Constraint *added = command->subtype == AT_AddConstraint ? castNode(Constraint, command->def) : NULL;
+
+		if (command->subtype == AT_AlterColumnType)
+			refuse_new_type(parent, command->name, primary_key);
+		else if (command->subtype == AT_DropConstraint && OidIsValid(constraint) &&
+				 get_relation_constraint_oid(parent, command->name, true) == constraint)
+		{
+			ereport(WARNING,
+					(errmsg("table \"%s\" keeps its row key, which stays unique", get_rel_name(parent)),
+					 errdetail("A new primary key must have the same columns.")));
+			constraint = InvalidOid;
+			primary_key = NULL;
+		}
+		else if (added != NULL && added->contype == CONSTR_PRIMARY && added->keys != NIL && stmt->relation->inh &&
+				 !OidIsValid(constraint))
+			add_primary_key(stmt, parent, added->keys);
+	}
+}
