@@ -128,9 +128,6 @@ extern void htable_move_end_procedure(Oid relid);
 /* Commits, and begins a READ COMMITTED transaction. */
 extern void htable_move_commit(void);
 
-/* Calls `work` in a subtransaction.  Any error but a cancel becomes a warning with this hint. */
-extern void htable_move_attempt_or_warn(bool (*work) (void *), void *arg, const char *hint);
-
 /*
  * Keeps DDL and VACUUM away from a table, and with `with_related` from all that its switch must lock.  Returns these
  * tables.  It may wait long, but holds up no query.  The transaction must have no snapshot.

@@ -73,6 +73,21 @@ drop_hbase_tables(void *arg)
 	return true;
 }
 
+/* The move can be abandoned while HBase is unavailable. */
+static void
+drop_hbase_tables_or_warn(AbandonedMove *move)
+{
+	ErrorData  *error = htable_attempt(drop_hbase_tables, move, true);
+
+	if (error == NULL)
+		return;
+	if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		ReThrowError(error);
+	error->elevel = WARNING;
+	error->hint = pstrdup(move->hint);
+	ThrowErrorData(error);
+}
+
 /* SQL procedure htable_move_abandon(local_table). */
 Datum
 htable_move_abandon(PG_FUNCTION_ARGS)
@@ -102,7 +117,7 @@ htable_move_abandon(PG_FUNCTION_ARGS)
 				(errmsg("HBase table \"%s\" is left in place", htable_host_text(abandoned.hbase_name)),
 				 errdetail("It belongs to the database of which this one is a copy.")));
 	else
-		htable_move_attempt_or_warn(drop_hbase_tables, &abandoned, abandoned.hint);
+		drop_hbase_tables_or_warn(&abandoned);
 	htable_move_end_call(move);
 	htable_move_end_procedure(relid);
 	PG_RETURN_VOID();

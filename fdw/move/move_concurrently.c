@@ -59,7 +59,9 @@ typedef struct MoveCall
 	bool		is_marked_complete;
 	bool		is_switched;
 	double		rows;			/* At the verification. */
+	BlockNumber pages;			/* The copy's size, as ANALYZE of a foreign table measures it. */
 	int64		local_bytes;
+	int64		megabytes;		/* In HBase; -1 if unknown. */
 	HtableMoveLocks locks;
 
 	/* Valid during a step. */
@@ -464,6 +466,27 @@ build_index(MoveCall *call)
 	htable_index_store(call->state.copy, name, index);
 }
 
+/* The table keeps these statistics.  After the switch, a scan or flush of HBase would compete with the application. */
+static void
+analyze_table(MoveCall *call)
+{
+	htable_move_run_sql(call->move, "ANALYZE %s", call->move->qualified);
+	call->local_bytes = htable_move_local_bytes(call->move, true);
+}
+
+static void
+measure_copy(MoveCall *call)
+{
+	Relation	copy = table_open(call->state.copy, NoLock);
+	AcquireSampleRowsFunc unused;
+
+	unlock_local_table(call);
+	htable_move_waive_budget();
+	call->megabytes = htable_move_megabytes_in_hbase(call->state.copy, call->connection, call->local_bytes);
+	(void) GetFdwRoutineForRelation(copy, false)->AnalyzeForeignTable(copy, &unused, &call->pages);
+	table_close(copy, NoLock);
+}
+
 static void
 verify_copy(MoveCall *call)
 {
@@ -533,18 +556,18 @@ switch_tables(void *arg)
 	performDeletion(&(ObjectAddress) {RelationRelationId, call->state.copy}, DROP_CASCADE, PERFORM_DELETION_INTERNAL);
 	CommandCounterIncrement();
 	htable_move_drop_local_indexes(move);
-	htable_move_make_foreign(move->relid, &declaration, call->rows);
+	htable_move_make_foreign(move->relid, &declaration, call->rows, call->pages);
 	htable_move_build_indexes(move);
 	htable_move_trust_statistics_of_range(move);
 	htable_move_restore_foreign_keys(move, move->relid);
 	htable_move_report_behavior_changes(move);
+	htable_move_report_size(move, call->connection, call->local_bytes, call->megabytes);
 	return true;
 }
 
 static void
 try_to_switch(MoveCall *call)
 {
-	call->local_bytes = htable_move_local_bytes(call->move, true);
 	call->is_switched = htable_move_try_locked(&call->locks, switch_tables, call);
 }
 
@@ -562,22 +585,6 @@ attempt_switch(MoveCall *call)
 		run_step(call, mark_complete);
 }
 
-static bool
-analyze_and_report(void *arg)
-{
-	const MoveCall *call = arg;
-	HtableTableMove *move = htable_move_lock_and_begin(call->state.relid, PROCEDURE_NAME, ShareUpdateExclusiveLock);
-	HtableConnection *connection = htable_ddl_acquire(call->server_name);
-
-	htable_move_waive_budget();
-	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
-	move->packs = htable_foreign_table_has_elements(move->relid);
-	htable_move_report_size(move, connection, call->local_bytes);
-	htable_session_release_owned(connection);
-	htable_move_end_call(move);
-	return true;
-}
-
 /* ---- the procedure ---- */
 
 static void
@@ -585,11 +592,8 @@ describe_move(void *arg)
 {
 	const MoveCall *call = arg;
 
-	if (call->is_switched)
-		errcontext("ANALYZE after a concurrent move, which has succeeded");
-	else if (call->has_state)
-		errcontext("phase \"%s\" of a concurrent move, which stays unfinished until you repeat the call or abandon it",
-				   htable_move_phase_names[call->state.phase]);
+	errcontext("phase \"%s\" of a concurrent move, which stays unfinished until you repeat the call or abandon it",
+			   htable_move_phase_names[call->state.phase]);
 }
 
 /* The application meets these faults right after the switch. */
@@ -667,6 +671,8 @@ move_table(MoveCall *call)
 		else if (!call->is_verified)
 		{
 			enter_phase(call, HTABLE_MOVE_VERIFY, "comparing the rows with those in HBase");
+			run_locking_step(call, analyze_table, ShareUpdateExclusiveLock);
+			run_step(call, measure_copy);
 			run_step(call, apply_round);
 			run_step(call, verify_copy);
 			enter_phase(call, HTABLE_MOVE_CATCH_UP, "applying the logged changes");
@@ -692,7 +698,6 @@ htable_move_concurrently(PG_FUNCTION_ARGS)
 	find_or_plan_move(&call, fcinfo);
 	error_context_stack = &context;
 	move_table(&call);
-	htable_move_attempt_or_warn(analyze_and_report, &call, "Run ANALYZE on the moved table.");
 	error_context_stack = context.previous;
 	htable_move_end_procedure(call.state.relid);
 	PG_RETURN_VOID();

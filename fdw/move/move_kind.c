@@ -101,7 +101,7 @@ htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declara
 
 /* Rewrites the pg_class entry as that of a new table with relfilenode `file`, or of a foreign table if InvalidOid. */
 static void
-set_relkind(Oid relid, Oid file, double rows)
+set_relkind(Oid relid, Oid file, double rows, BlockNumber pages)
 {
 	Relation	catalog = table_open(RelationRelationId, RowExclusiveLock);
 	Relation	rel = table_open(relid, NoLock);
@@ -126,7 +126,7 @@ set_relkind(Oid relid, Oid file, double rows)
 	form->relreplident = is_local ? REPLICA_IDENTITY_DEFAULT : REPLICA_IDENTITY_NOTHING;
 	form->relfrozenxid = is_local ? RecentXmin : InvalidTransactionId;
 	form->relminmxid = is_local ? GetOldestMultiXactId() : InvalidMultiXactId;
-	form->relpages = 0;
+	form->relpages = (int32) pages;
 	form->reltuples = (float4) rows;
 	compat_reset_relallvisible(form);
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
@@ -139,7 +139,7 @@ set_relkind(Oid relid, Oid file, double rows)
 }
 
 void
-htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration, double rows)
+htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration, double rows, BlockNumber pages)
 {
 	Relation	rel = table_open(relid, NoLock);
 	ObjectAddress toast = {RelationRelationId, rel->rd_rel->reltoastrelid, 0};
@@ -150,7 +150,7 @@ htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration, do
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
 	add_foreign_table_entry(relid, declaration);
-	set_relkind(relid, InvalidOid, rows);
+	set_relkind(relid, InvalidOid, rows, pages);
 	if (!OidIsValid(toast.objectId))
 		return;
 	deleteDependencyRecordsFor(RelationRelationId, toast.objectId, false);
@@ -165,7 +165,7 @@ htable_move_make_local(Oid relid)
 	Relation	rel;
 
 	remove_foreign_table_entry(relid);
-	set_relkind(relid, compat_new_file_number(), -1);
+	set_relkind(relid, compat_new_file_number(), -1, 0);
 	rel = table_open(relid, NoLock);
 	compat_create_storage(rel);
 	table_close(rel, NoLock);

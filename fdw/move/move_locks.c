@@ -86,20 +86,6 @@ htable_move_end_procedure(Oid relid)
 	SPI_finish();
 }
 
-void
-htable_move_attempt_or_warn(bool (*work) (void *), void *arg, const char *hint)
-{
-	ErrorData  *error = htable_attempt(work, arg, true);
-
-	if (error == NULL)
-		return;
-	if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
-		ReThrowError(error);
-	error->elevel = WARNING;
-	error->hint = pstrdup(hint);
-	ThrowErrorData(error);
-}
-
 /* ---- tables ---- */
 
 /*

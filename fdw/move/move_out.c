@@ -386,7 +386,7 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	htable_progress_begin("verifying");
 	expected = htable_move_checksum(move, move->relid, NULL);
 	htable_move_drop_local_indexes(move);
-	htable_move_make_foreign(move->relid, &declaration, -1);
+	htable_move_make_foreign(move->relid, &declaration, -1, 0);
 	htable_move_set_full_scan_options(move->relid, true);
 	htable_move_verify_rows(move, move->relid, expected);
 	htable_move_set_full_scan_options(move->relid, false);
@@ -394,7 +394,8 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	htable_move_build_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
 	htable_move_trust_statistics_of_range(move);
-	htable_move_report_size(move, connection, local_bytes);
+	htable_move_report_size(move, connection, local_bytes,
+							htable_move_megabytes_in_hbase(move->relid, connection, local_bytes));
 }
 
 static void

@@ -112,15 +112,15 @@ pretty_size(int64 bytes)
 	return TextDatumGetCString(DirectFunctionCall1(pg_size_pretty, Int64GetDatum(bytes)));
 }
 
-void
-htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes)
+int64
+htable_move_megabytes_in_hbase(Oid relid, HtableConnection *connection, int64 local_bytes)
 {
-	const HtableMapping *mapping = htable_mapping_make(move->relid);
+	const HtableMapping *mapping = htable_mapping_make(relid);
 	bool		is_large = local_bytes >= LARGE_TABLE_BYTES;
 	int64		megabytes = 0;
 
 	if (!htable_migrate_notices_enabled())
-		return;
+		return -1;
 	for (int i = -1; i < list_length(mapping->own_indexes); i++)
 	{
 		int64		size = htable_table_megabytes(connection, i < 0 ? mapping->table_name :
@@ -128,9 +128,19 @@ htable_move_report_size(const HtableTableMove *move, HtableConnection *connectio
 																		  list_nth(mapping->own_indexes, i)), is_large);
 
 		if (size < 0)
-			return;
+			return -1;
 		megabytes += size;
 	}
+	return megabytes;
+}
+
+void
+htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes, int64 megabytes)
+{
+	bool		is_large = local_bytes >= LARGE_TABLE_BYTES;
+
+	if (megabytes < 0)
+		return;
 	ereport(NOTICE,
 			(errmsg("table \"%s\" took %s in PostgreSQL, and takes %s %s in HBase", move->relname,
 					pretty_size(local_bytes), is_large ? "about" : "up to about",

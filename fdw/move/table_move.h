@@ -161,8 +161,12 @@ extern void htable_move_restore_indexes(const HtableTableMove *move);
 
 /* ---- move_report.c ---- */
 
-/* Gives a notice with the size of the table and its indexes before and after the move, if HBase tells it. */
-extern void htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes);
+/* Returns the size of a foreign table and its indexes for the notice below, or -1 if it is unknown or not needed. */
+extern int64 htable_move_megabytes_in_hbase(Oid relid, HtableConnection *connection, int64 local_bytes);
+
+/* Gives a notice with the size of the table and its indexes before and after the move, unless `megabytes` is -1. */
+extern void htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes,
+									int64 megabytes);
 
 /* Gives notices and warnings about how the moved table behaves differently from the local one. */
 extern void htable_move_report_behavior_changes(const HtableTableMove *move);
@@ -207,8 +211,9 @@ typedef struct HtableMoveDeclaration
 /* Makes a foreign table with a local one's columns and their numbers, but no constraints, defaults or triggers. */
 extern Oid	htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declaration, Oid schema);
 
-/* Turns a local table without indexes into a foreign table with `rows` as reltuples.  COMMIT removes its files. */
-extern void htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration, double rows);
+/* Turns a local table without indexes into a foreign table with these statistics.  COMMIT removes its files. */
+extern void htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration, double rows,
+									 BlockNumber pages);
 
 /* Turns a foreign table into an empty local table. */
 extern void htable_move_make_local(Oid relid);

@@ -74,6 +74,8 @@ for my $case ([ cells => 'keys and indexes', $shop ], [ packed => 'keys and inde
 }
 $db->do("ALTER SERVER hbase OPTIONS (SET move_layout '@{[ $ENV{HTABLE_TEST_LAYOUT} // 'cells' ]}')");
 is(value($db, q{SELECT reltuples FROM pg_class WHERE oid = 't'::regclass}), 99, 'the moved table is analyzed');
+is(value($db, q{SELECT relpages > 0 AND EXISTS (SELECT FROM pg_statistic WHERE starelid = oid) FROM pg_class}
+	. q{ WHERE oid = 't'::regclass}), 1, '... with its size in HBase and the statistics of its columns');
 
 # ---- refusals ----
 
