@@ -9,7 +9,7 @@
  * row.
  *
  * Harmless expressions have no effect but drawing a number from a sequence, and fail only if
- * a value does not fit its type.  These two exceptions are documented in docs/guide/transactions.md:
+ * a value does not fit its type.  These two exceptions are documented in docs/reference/writes.md:
  * without them no table with a varchar(n) or an identity column could be merged in batches.
  */
 #include "merge.h"

@@ -215,7 +215,7 @@ is(join("\n", $workers->logged('duplicate')), '', 'the reader has seen no duplic
 cmp_ok(count_of('looked'), '>', 100, '... in ' . count_of('looked') . ' reads');
 is(join("\n", $workers->logged('(?:failed|idle) increment')), '', 'no increment by the unique column fails or misses');
 
-# No statement follows a row to a new key (docs/guide/transactions.md), with or without an index.
+# No statement follows a row to a new key (docs/reference/writes.md), with or without an index.
 is(join("\n", grep { !/^\w+ (?:23505|40P01|40001 .* has changed the row key) / } $workers->logged('failed')), '',
 	'other transactions fail only by duplicates, deadlocks and concurrent key changes');
 is($pg->value('SELECT n FROM item WHERE id = 0'), $pg->value('SELECT count(*) FROM receipt WHERE id = 0'),

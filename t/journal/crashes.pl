@@ -1,6 +1,6 @@
 # crashes.pl - transfers between regions keep their sum through crashes and restarts, once their COMMITs are finished.
 #
-# The repair is the recipe of docs/guide/transactions.md.  HTABLE_TEST_CRASHES sets the number of crashes.
+# The repair is the recipe of docs/operate/commits.md.  HTABLE_TEST_CRASHES sets the number of crashes.
 use strict;
 use warnings;
 
@@ -31,7 +31,7 @@ for (@tables)
 $pg->run('CREATE TABLE booked (amount int)');
 
 my @recipe = do {
-	open my $file, '<', "$FindBin::RealBin/../../docs/guide/transactions.md" or die "transactions.md: $!\n";
+	open my $file, '<', "$FindBin::RealBin/../../docs/operate/commits.md" or die "commits.md: $!\n";
 	local $/;
 	(readline($file) =~ /^## After a crash\n(.*?)^## /ms)[0] =~ /^```sql\n(.*?)^```/msg;
 };

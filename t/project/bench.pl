@@ -75,20 +75,19 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 	local %Bench::Limits::regression;
 	is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
 		'the published page shows the recorded figures');
-	my @sources = (text_of('../../README.md'), decode_json(text_of('latest.json')),
-		text_of('cold.md'), text_of('writes.md'));
+	my @sources = (text_of('../../README.md'), decode_json(text_of('latest.json')), text_of('layouts.md'));
 	is(Bench::Headlines::readme(@sources), $sources[0], '... and so does the README');
 
-	my (undef, $latest, $cold, $writes) = @sources;
+	my (undef, $latest, $layouts) = @sources;
 	my $headlines = sub {
-		eval { Bench::Headlines::readme("<!-- bench/publish -->\n<!-- end -->\n", $latest, $_[0], $writes) } // $@;
+		eval { Bench::Headlines::readme("<!-- bench/publish -->\n<!-- end -->\n", $latest, $_[0]) } // $@;
 	};
-	my $cells = qr/^\| events: 500 scattered keys \K.*/m;
-	like($headlines->($cold =~ s{$cells}{| 1 / 2 | 3 / 4 | 5 / 6 | 7 / 8 | 9 |}r), qr/keys \| 7 \| 8 \| not run \|$/m,
-		'the README gets the elapsed times, and says which side was not run');
-	like($headlines->($cold =~ s{$cells}{| failed |  |  |  |  |}r), qr/^the results lack the times/,
+	my $cells = qr/^\| 5000 point queries \K.*/m;
+	like($headlines->($layouts =~ s{$cells}{| 1 | 2 | 3 | 4 | 5 |}r), qr/by key, ms \| 1 \| 2 \| 3 \|$/m,
+		'the README gets the elapsed times');
+	like($headlines->($layouts =~ s{$cells}{| failed |  |  |  |  |}r), qr/^the results lack the times/,
 		'a failed statement is not published');
-	like($headlines->($cold =~ s/\d+ cores/999 cores/r), qr/^the results were not all measured on/,
+	like($headlines->($layouts =~ s/\d+ cores/999 cores/r), qr/^the results were not all measured on/,
 		'nor are results from different hardware');
 }
 for my $page (map { s{.*/}{}r } glob "$Bin/../../bench/results/*.md")

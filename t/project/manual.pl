@@ -7,6 +7,8 @@
 # manual/PAGE.sql creates the objects that the page assumes.  Its part after "-- before: TEXT" runs before the block
 # with that text, and that after "-- at the end" last.  A result column named "holds" must have one true value.
 #
+# A fixture's "\i :demo" declares the tables that `./sandbox demo` leaves.
+#
 # Two more sessions follow several pages in a reader's order.
 use strict;
 use warnings;
@@ -40,18 +42,20 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
-my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
-	import => ['visit'],
-	queries => ['sale'], tables => [qw(visitor reading point trace)], transactions => [qw(counter person stock)]);
-my %CREATES = (README => ['book'], clients => ['novel'], indexes => ['member'], 'foreign-keys' => [qw(feed entry)],
-	loading => ['reading'], migrations => [qw(orders payment iot:reading event_2025_12 event_2026_12)],
-	transactions => ['account'], functions => [qw(customer invoice receipt crm:contact)]);
+my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'], import => ['visit'],
+	pushdown => ['sale'], tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
+my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member'], 'foreign-keys' => [qw(invoice item)],
+	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
+	moving => [qw(orders shipment iot:reading event_2025_12 event_2026_12)],
+	transactions => [qw(account voucher)], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (
 	clients => sub { s/'with_htable'/'app'/ },
 	# The sandbox's HBase keeps its files locally.
 	loading => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
+	# sql/fixtures/import_phoenix.cells has the catalog and the rows that Phoenix has written.
+	phoenix => sub { s/FOREIGN SCHEMA \Kshop/regress/ },
 	# This HBase has no Kerberos; t/secure/ logs in with these options.
 	security => sub { s/,\s*(?:auth|keytab|principal) '[^']*'//g },
 	snapshots => sub {
@@ -95,10 +99,20 @@ sub make_files
 {
 	my $landing = "$files/data/landing";
 	make_path("$landing/day");
+	write_file("$files/demo.sql", text_of("$root/examples/tour.sql")
+		=~ /^(?:CREATE (?:FOREIGN )?TABLE|INSERT INTO(?= visit )|ANALYZE) (?:person|person_history|visit)\b.*?;\n/msg);
 	write_file("$landing/new.jsonl", qq({"id": "p2", "nama": "Budi", "umur": 41}\n));
 	run_htool('avro', "$fixtures/person.avsc", "$landing/new.jsonl", "$landing/day/new.avro");
 	return system('sh', '-c', 'cp -R "$0" "$1" && chmod -R a+rX "$1"', "$root/examples/snapshot", "$files") == 0
 		|| die "no snapshot was copied\n";
+}
+
+# The SQL tests may be using these tables, so they are loaded only if they are absent.
+sub load_phoenix_tables
+{
+	prepare('');
+	return if $pg->value(q{SELECT count(*) FROM htable_list_tables('hbase') WHERE table_name = 'REGRESS.ORDERS'});
+	return system("$root/tools/sandbox/fixtures.sh", 'import_phoenix') == 0 || die "no Phoenix tables were loaded\n";
 }
 
 # Returns the file and line, the statements and the output shown of each block, also of indented ones.
@@ -185,7 +199,8 @@ sub check_session
 	# Append a semicolon to each code block, so that psql also runs a last statement that has none.
 	write_file("$files/script", "\\cd '$fixtures'\n", map { "$_->{sql};\n\\echo END OF BLOCK\n" } @steps);
 	open my $psql, '-|', 'sh', '-c', 'exec psql "$@" <"$0" 2>&1', "$files/script", qw(-Xq -U postgres -p 5432 -d app),
-		'-h', "$pg->{home}", '-v', "quorum=$ENV{HTABLE_QUORUM}", '-v', "page=$name/" or die "psql: $!\n";
+		'-h', "$pg->{home}", '-v', "quorum=$ENV{HTABLE_QUORUM}", '-v', "page=$name/", '-v', "demo=$files/demo.sql"
+		or die "psql: $!\n";
 	my @outputs = split /^END OF BLOCK\n/m, do { local $/; readline $psql }, -1;
 	ok(close($psql) && @outputs == @steps + 1, "the session of $page reaches its end");
 	for my $step (@steps)
@@ -193,6 +208,7 @@ sub check_session
 		my $output = tidy(shift(@outputs) // '');
 		# htable_check_table tells what an older release lacks.
 		$output =~ s/^NOTICE: .* before HBase 2\..*\nDETAIL: .*\n//mg if release_is_before('2.4.4');
+		$output =~ s/\Q$ENV{HTABLE_QUORUM}/zk1:2181/g;
 		# Unlike a reader, the test does not pause before it ends a mirror.
 		$output =~ s/^.*WARNING: +mirror .* may end with waiting changes$//m;
 		if (defined $step->{shown}) { is($output, tidy($step->{shown}), "$step->{place} gives the output shown") }
@@ -211,8 +227,8 @@ find(sub { push @pages, $File::Find::name =~ s{^\Q$root/}{}r if /\.md$/ }, "$roo
 make_files();
 # This loads the table as `./sandbox demo` does, and replaces the one that the demo has left.
 run_htool('people', "$root/examples/data", 'people');
-# "shop" stands in for a schema of Phoenix, whose catalog belongs to sql/import_phoenix.
-$t->htool("namespace\tshop", "namespace\tiot", "drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
+$t->htool("namespace\tiot", "drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
+load_phoenix_tables();
 check_session('the container images', 'README', grep { $_->{sql} !~ /people/ } as_read('README.md'));
 check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md docs/guide/existing.md)),
 	{ place => 'a first write', sql => q{INSERT INTO people (id, nama) VALUES ('q1', 'Ana');

@@ -124,6 +124,14 @@ is(join("\n", map { faults_of_source($_) } @sources), '', 'so does each referenc
 
 is(join(q{ }, grep { text_of($_) =~ /^<{7} /m } @pages), q{}, 'no page has the markers of a merge conflict');
 
+# manual.pl compares the results with those of the statements.
+for my $guide (glob 'docs/guide/*.md')
+{
+	my $opening = join '', grep { defined } (split /^/, text_of($guide))[ 0 .. 39 ];
+	like($opening, qr/^```sql\n(?:(?!```).*\n)+```\n\n```text\n(?:(?!```).*\n)+```$/m,
+		"$guide shows a statement and its result in its first 40 lines");
+}
+
 for my $source (glob 'docs/diagrams/*.dot')
 {
 	my ($rendered) = text_of($source =~ s/dot$/svg/r) =~ /<!-- ([0-9a-f]{64}) /;

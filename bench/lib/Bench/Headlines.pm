@@ -3,24 +3,22 @@ package Bench::Headlines;
 use strict;
 use warnings;
 
-use List::Util qw(first max min pairs);
+use List::Util qw(first pairs);
 
 use Bench::Report;
 
+# Maps the name of each line of layouts.md to its title in the README.
+my @MOVED = (
+	'report on 7 columns' => 'report over all rows',
+	'5000 point queries' => '5000 queries by key',
+	'2000 COMMITs of one UPDATE' => '2000 COMMITs of one UPDATE',
+	'INSERT of a quarter' => 'INSERT of a quarter of the rows');
+
 # Maps the name of each comparison in latest.json to its title in the README.  ROWS is the size of the table.
 my @CACHED = (
-	'full scan' => 'cached: scan ROWS rows',
-	'point query, prepared' => 'cached: one key, prepared',
+	'full scan' => 'scan ROWS rows',
+	'point query, prepared' => 'one key, prepared',
 	'COPY, upsert mode' => 'COPY ROWS upserts, mode `through`');
-
-# Maps the name of each line of cold.md to its title in the README.
-my @UNCACHED = (
-	'events: 500 scattered keys' => 'uncached: 500 scattered keys',
-	'days: 1250 recent rows' => 'uncached: recent rows by timestamp',
-	'events: DELETE 500, through' => 'uncached: DELETE 500 keys, mode `through`',
-	'events: UPDATE 500, transaction' => 'uncached transaction: UPDATE 500 scattered keys',
-	'events: UPDATE 500, exclusive' => 'the same, `exclusive`',
-	'wide: UPDATE 1, transaction' => 'uncached transaction: UPDATE a row of 20000 cells');
 
 use constant NOT_RUN => 'not run';
 
@@ -50,39 +48,35 @@ sub cells
 	return $line =~ /\| ([^|]*) /g;
 }
 
-sub uncached_row
+sub moved_row
 {
-	my ($cold, $name, $title) = @_;
+	my ($layouts, $name, $title) = @_;
 	my %cell;
-	@cell{ cells($cold, 'statement') } = cells($cold, $name);
-	my ($fdw, $java, $phoenix) = split m{ / }, $cell{'elapsed, ms'} // q{};
-	die "the results lack the times of \"$name\"\n" if !defined $java;
-	return [ $title, $fdw, $java, $phoenix // NOT_RUN ];
+	@cell{ cells($layouts, 'statement') } = cells($layouts, $name);
+	my @times = @cell{ 'local, ms', 'cells, ms', 'packed, ms' };
+	die "the results lack the times of \"$name\"\n" if grep { !/^\d/ } map { $_ // q{} } @times;
+	return [ "$title, ms", @times ];
 }
 
-# Returns a sentence rather than rows, because writes.md records ratios and has no Java client.
-sub large_transactions
+sub moved_table
 {
-	my ($writes) = @_;
-	my ($plain, $with_endpoint, $exclusive) = map { min(@$_) . ' to ' . max(@$_) }
-		map { [ map { cells($writes, $_) } @$_ ] }
-		['transaction'], ['transaction with the endpoint'], [ 'exclusive', 'exclusive with the endpoint' ];
-	return "Large transactions take $plain times as long as upserts in mode `through`, which do not check for"
-		. " conflicts; $with_endpoint times with HBase's [multi-row endpoint]"
-		. "(docs/guide/transactions.md#atomic-commit-within-a-region); and $exclusive times on exclusive tables.\n";
+	my ($layouts) = @_;
+	my ($rows) = $layouts =~ /^(\d+ rows of \d+ columns)\./m;
+	my @sizes = $layouts =~ /table takes (\d+) MB .* cells take (\d+) MB, and packed rows (\d+) MB/;
+	die "the results lack the sizes\n" if !$rows || !@sizes;
+	return Bench::Report::table([ $rows, 'local table', 'moved, cells', 'moved, packed' ], [ 'size, MB', @sizes ],
+		map { moved_row($layouts, @$_) } pairs @MOVED);
 }
 
-# Returns the README with the figures of $report (latest.json, decoded), and of the texts of cold.md and writes.md.
+# Returns the README with the figures of $report (latest.json, decoded), and of the text of layouts.md.
 sub readme
 {
-	my ($readme, $report, $cold, $writes) = @_;
+	my ($readme, $report, $layouts) = @_;
 	my $hardware = "$report->{setting}{cores} cores ($report->{setting}{processor})";
-	die "the results were not all measured on $hardware\n" if grep { !/ \Q$hardware\E/ } $cold, $writes;
-	my $figures = "Clients and servers shared $hardware; uncached means outside HBase's block cache,"
-		. " without waits for a disk.\n\n"
-		. Bench::Report::table([ 'milliseconds', 'htable_fdw', 'Java, one thread', 'Phoenix' ],
-			(map { cached_row($report, @$_) } pairs @CACHED), (map { uncached_row($cold, @$_) } pairs @UNCACHED))
-		. large_transactions($writes);
+	die "the results were not all measured on $hardware\n" if $layouts !~ / \Q$hardware\E/;
+	my $figures = "Clients and servers shared $hardware.\n\n" . moved_table($layouts)
+		. Bench::Report::table([ 'cached cells, ms', 'htable_fdw', 'Java, one thread', 'Phoenix' ],
+			map { cached_row($report, @$_) } pairs @CACHED);
 	$readme =~ s{^<!-- bench/publish -->\n\K.*?(?=^<!-- end -->$)}{$figures}ms
 		or die "the README has no place for the figures\n";
 	return $readme;

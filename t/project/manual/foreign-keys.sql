@@ -1,6 +1,3 @@
 -- at the end
-INSERT INTO feed VALUES (1);
-INSERT INTO entry VALUES (1, 1);
-DELETE FROM feed;
-SELECT count(*) = 0 AS holds FROM entry;
-DROP INDEX entry_feed_idx;
+SELECT count(*) = 2 AS holds FROM htable_foreign_keys;
+DROP INDEX item_invoice_idx;

@@ -1,4 +1,4 @@
-\i person.sql
+\i :demo
 
 -- at the end
-SELECT (SELECT count(*) FROM person_copy) = 1 AND (SELECT count(*) FROM person_here) = 1 AS holds;
+SELECT (SELECT count(*) FROM person_copy) = 4000 AND (SELECT count(*) FROM person_here) = 4000 AS holds;
