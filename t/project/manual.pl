@@ -42,12 +42,12 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
-my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'], import => ['visit'],
+my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'], import => ['shop'],
 	pushdown => ['sale'], tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member'], 'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
-	moving => [qw(orders shipment iot:reading event_2025_12 event_2026_12)],
-	transactions => [qw(account voucher)], functions => [qw(customer invoice receipt crm:contact)]);
+	moving => [qw(orders shipment iot:sample event_2025_12 event_2026_12)],
+	transactions => ['account'], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (
@@ -209,6 +209,7 @@ sub check_session
 		# htable_check_table tells what an older release lacks.
 		$output =~ s/^NOTICE: .* before HBase 2\..*\nDETAIL: .*\n//mg if release_is_before('2.4.4');
 		$output =~ s/\Q$ENV{HTABLE_QUORUM}/zk1:2181/g;
+		$output =~ s/\[\d+ ms\]/[7 ms]/g;
 		# Unlike a reader, the test does not pause before it ends a mirror.
 		$output =~ s/^.*WARNING: +mirror .* may end with waiting changes$//m;
 		if (defined $step->{shown}) { is($output, tidy($step->{shown}), "$step->{place} gives the output shown") }

@@ -3,8 +3,8 @@
 SELECT htable_set_endpoint('hbase', 'people', 'multirow');
 
 -- before: ADD phone
-CREATE FOREIGN TABLE visit (id text OPTIONS (column ':key'), n int) SERVER hbase OPTIONS (family 'd');
-INSERT INTO visit VALUES ('de#17', 1);
+CREATE FOREIGN TABLE shop (id text OPTIONS (column ':key'), n int) SERVER hbase OPTIONS (family 'd');
+INSERT INTO shop VALUES ('de#17', 1);
 
 -- at the end
-SELECT number = '17' AS holds FROM visit WHERE country = 'de';
+SELECT number = '17' AS holds FROM shop WHERE country = 'de';
