@@ -477,10 +477,12 @@ static void
 store_unbuilt_index(Oid relid, HtableIndexDefinition *index, bool is_new, bool concurrently)
 {
 	if (is_new)
+	{
 		ereport(WARNING,
 				(errmsg("index \"%s\" is only a definition, since HBase cannot build it", index->name),
 				 errdetail("Searches that need it scan foreign table \"%s\".", get_rel_name(relid))));
-	htable_pin_exclusive_options(relid);
+		htable_pin_exclusive_options(relid);
+	}
 	htable_index_store(relid, index->name, index);
 	if (concurrently)
 		commit_and_wait(relid, AccessShareLock);

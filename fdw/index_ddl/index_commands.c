@@ -19,6 +19,7 @@
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_utilcmd.h"
+#include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/builtins.h"
@@ -237,7 +238,8 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 {
 	ListCell   *lc;
 
-	check_may_build(command, relid);
+	if (indexes == NIL || htable_built_indexes(indexes) != NIL)
+		check_may_build(command, relid);
 	foreach(lc, indexes)
 	{
 		htable_notice_unshown_index(htable_parent_over_table(relid), lfirst(lc));
@@ -245,21 +247,48 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 	}
 }
 
+/* Raises the error of a local table if an unbuilt index does not accept the new type of this column. */
+static void
+check_unbuilt_indexes_of_column(Oid relid, const char *column)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_load_index_definitions(relid))
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+		RawStmt    *parsed;
+
+		if (index->unbuilt == NULL || !htable_index_uses_column(index, column))
+			continue;
+		parsed = linitial(raw_parser(htable_index_definition_sql("t", index), RAW_PARSE_DEFAULT));
+		EventTriggerInhibitCommandCollection();
+		(void) htable_validate_unbuilt_index(relid, castNode(IndexStmt, parsed->stmt));
+		EventTriggerUndoInhibitCommandCollection();
+	}
+}
+
 void
 htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 {
-	bool		retypes = false;
+	List	   *columns = NIL;
+	Oid			named;
 	ListCell   *table;
 	ListCell   *lc;
 
 	foreach(lc, stmt->cmds)
-		retypes |= lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType;
-	if (!retypes || htable_indexed_tables() == NIL || htable_dump_is_being_restored())
+	{
+		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
+			columns = lappend(columns, lfirst_node(AlterTableCmd, lc)->name);
+	}
+	if (columns == NIL || htable_dump_is_being_restored() ||
+		!OidIsValid(named = RangeVarGetRelid(stmt->relation, NoLock, true)))
 		return;
-	foreach(table, htable_hbase_tables_among_inheritors(RangeVarGetRelid(stmt->relation, NoLock, false)))
+	foreach(table, htable_hbase_tables_among_inheritors(named))
 	{
 		Oid			relid = lfirst_oid(table);
 
+		foreach(lc, columns)
+			check_unbuilt_indexes_of_column(relid, lfirst(lc));
 		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
 		{
 			if (htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL}) == NULL)

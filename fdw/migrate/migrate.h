@@ -323,6 +323,10 @@ extern void htable_migrate_check_indexes(HtableMigration *migration, const Alter
 /* May new options of this column give stored rows other entries? */
 extern bool htable_column_is_indexed_or_key(const HtableMapping *table, const HtableColumn *column);
 
+/* Raises 0A000 if a new value of the column's option `missing` would outdate an index that will not be rebuilt. */
+extern void htable_migrate_refuse_new_default_in_indexes(const HtableMigration *migration, const HtableMapping *table,
+														 const HtableColumn *column);
+
 /* ---- migrate_notices.c ---- */
 
 extern void htable_migrate_init(void);

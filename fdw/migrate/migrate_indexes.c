@@ -263,6 +263,24 @@ refuse_unusable_indexes(const HtableMigration *migration, const HtableMapping *t
 	}
 }
 
+void
+htable_migrate_refuse_new_default_in_indexes(const HtableMigration *migration, const HtableMapping *table,
+											 const HtableColumn *column)
+{
+	ListCell   *lc;
+
+	foreach(lc, table->own_indexes)
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+
+		if (htable_list_has_name(index->columns, column->name) &&
+			htable_make_own_index(table, index, &(const char *) {NULL}) != NULL &&
+			htable_migration_any_row_lacks_cell(migration, column->attnum))
+			htable_refuse_bypass_of_indexes(table->relid, psprintf("The new type changes the default that rows show in "
+																   "column \"%s\".", column->name), RECREATE_HINT);
+	}
+}
+
 bool
 htable_column_is_indexed_or_key(const HtableMapping *table, const HtableColumn *column)
 {

@@ -59,7 +59,8 @@ add_primary_key(AlterTableStmt *stmt, Oid parent, List *columns)
 		stmt->relation->inh = false;
 	else
 		ereport(ERROR,
-				(errcode(has_partition_key(parent, columns) ? ERRCODE_WRONG_OBJECT_TYPE : ERRCODE_FEATURE_NOT_SUPPORTED),
+				(errcode(has_partition_key(parent, columns) ? ERRCODE_WRONG_OBJECT_TYPE :
+						 ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot add this primary key to table \"%s\"", get_rel_name(parent)),
 				 errdetail("Its rows are in HBase, where their row key is the only possible primary key."),
 				 errhint("Add the row key's columns as the primary key in a statement of their own. For another key, "
@@ -95,8 +96,8 @@ htable_migrate_check_key_of_parent(AlterTableStmt *stmt)
 			constraint = InvalidOid;
 			primary_key = NULL;
 		}
-		else if (added != NULL && added->contype == CONSTR_PRIMARY && added->keys != NIL && stmt->relation->inh &&
-				 !OidIsValid(constraint))
+		else if (added != NULL && added->contype == CONSTR_PRIMARY && added->keys != NIL && !added->deferrable &&
+				 stmt->relation->inh && !OidIsValid(constraint))
 			add_primary_key(stmt, parent, added->keys);
 	}
 }

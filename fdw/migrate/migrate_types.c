@@ -209,8 +209,14 @@ migrate_missing_option(const OldAndNewTypeScan *comparison, const ColumnTypeChan
 	AttrNumber	attnum = change->after->attnum;
 
 	if (try_recode_missing_option(comparison, change))
-		htable_mapping_column(comparison->after, attnum)->missing =
-			htable_option_bytes(htable_migrate_get_option(relid, attnum, "missing"));
+	{
+		HtableColumn *column = htable_mapping_column(comparison->after, attnum);
+		rc_bytes	recoded = htable_option_bytes(htable_migrate_get_option(relid, attnum, "missing"));
+
+		if (!rc_bytes_equal(recoded, column->missing))
+			htable_migrate_refuse_new_default_in_indexes(comparison->migration, comparison->after, column);
+		column->missing = recoded;
+	}
 	else if (!htable_migration_any_row_lacks_cell(comparison->migration, attnum))
 	{
 		htable_migrate_set_option(relid, attnum, "missing", NULL);

@@ -190,8 +190,10 @@ static HtableIndexUse *
 match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *arm, List *other_clauses)
 {
 	List	   *own = is_andclause(arm) ? ((BoolExpr *) arm)->args : list_make1(arm);
-	List	   *rinfos = list_concat_copy(own, other_clauses);
-	HtableIndexUse *best = match_clauses_to_index(root, rel, row_key, rinfos);
+	const HtableRelInfo *info = rel->fdw_private;
+	/* Other clauses are evaluated again for each arm, so they are added only where they can fix another column. */
+	List	   *all = list_concat_copy(own, other_clauses);
+	HtableIndexUse *best = match_clauses_to_index(root, rel, row_key, info->mapping->nkeys > 1 ? all : own);
 	ListCell   *lc;
 
 	if (best->classified->keys > 0 && best->classified->computed == NIL)
@@ -200,10 +202,11 @@ match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *
 		return best;
 	}
 	best = NULL;
-	foreach(lc, ((HtableRelInfo *) rel->fdw_private)->indexes)
+	foreach(lc, info->indexes)
 	{
 		const HtableIndex *index = lfirst(lc);
-		HtableIndexUse *use = index->definition != NULL ? match_clauses_to_index(root, rel, index, rinfos) : NULL;
+		HtableIndexUse *use = index->definition == NULL ? NULL :
+			match_clauses_to_index(root, rel, index, list_length(index->definition->columns) > 1 ? all : own);
 
 		if (use != NULL && index_serves_clauses(rel, use, own) && (best == NULL || use->entries < best->entries))
 			best = use;

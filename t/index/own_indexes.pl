@@ -90,7 +90,7 @@ is(entries('ab'), '', 'TRUNCATE empties the index');
 for (   q{ALTER TABLE small OPTIONS (DROP exclusive)}, q{ALTER TABLE small OPTIONS (DROP index_definitions)},
 	q{ALTER TABLE small OPTIONS (SET write_mode 'through')}, q{ALTER TABLE small OPTIONS (SET table_name 'x')},
 	q{ALTER TABLE small OPTIONS (row_ttl '1h')}, q{ALTER TABLE small ADD ttl bigint OPTIONS (column ':ttl')},
-	q{ALTER TABLE small ALTER a TYPE text}, q{ALTER FOREIGN TABLE small ALTER b OPTIONS (missing 'x')},
+	q{ALTER FOREIGN TABLE small ALTER a TYPE text}, q{ALTER FOREIGN TABLE small ALTER b OPTIONS (missing 'x')},
 	q{ALTER TABLE small ADD cells jsonb OPTIONS (column 'c:')}, "CREATE FOREIGN TABLE second $columns $options)",
 	qq{SELECT htable_alter_family('hbase', '$small', 'alter', 'c', '{"TTL": 60}')},
 	q{INSERT INTO small VALUES ('x', 1, 'x', 5)},

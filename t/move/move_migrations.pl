@@ -62,7 +62,8 @@ for ([ 'GENERATED ALWAYS AS (k * 2) STORED', 'k = k', '2 4' ], [ 'DEFAULT 1', 'x
 	[ 'DEFAULT 3 + 0 * random()', 'x = DEFAULT', '3 3' ])
 {
 	my ($definition, $set, $filled) = @$_;
-	is(trial("ALTER TABLE item ADD x int $definition"), '0A000', "ALTER TABLE cannot fill a column with $definition");
+	is(trial("ALTER TABLE item ADD x int $definition"), $definition eq 'DEFAULT 1' ? '' : '0A000',
+		"ALTER TABLE fills a column only with a constant: $definition");
 	like(said("SET LOCAL client_min_messages = notice; ALTER FOREIGN TABLE item ADD x int $definition"),
 		qr/existing rows/, '... but ALTER FOREIGN TABLE adds it with a notice');
 	$db->do("UPDATE item SET $set");

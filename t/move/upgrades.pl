@@ -19,7 +19,13 @@ hbase_tables($db, $name, 'drops');
 
 sub error_of { return state_of($db, $_[0]) . ' ' . ($db->errstr // '') }
 sub both { return map { state_of($db, "SET LOCAL search_path = $_; $_[0]") } qw(twin public) }
-sub indexes { return outcome($db, "SELECT replace(indexdef, '$_[0].', '') FROM pg_indexes WHERE schemaname = '$_[0]' AND tablename = 't'") }
+
+sub indexes
+{
+	my ($schema) = @_;
+	return outcome($db,
+		"SELECT replace(indexdef, '$schema.', '') FROM pg_indexes WHERE schemaname = '$schema' AND tablename = 't'");
+}
 
 # ---- unbuilt indexes ----
 
@@ -42,6 +48,7 @@ for my $sql (map({"CREATE INDEX $_"} 'ON t (lower("A b") DESC, (doc -> 0), (id +
 	'IF NOT EXISTS gone ON t ((id / 3))', 'ON t USING gin (id)', 'ON t USING gin (doc int4_ops)', 'ON t (random())',
 	'ON t USING gin (tags DESC)', 'ON t USING hash (doc, id)', 'ON t USING gist (words tsvector_ops (siglen = 0))',
 	'ON t USING gin (tags) WITH (fillfactor = 50)', 'ON t USING gin (absent)', 'ON t ((id + 1), xmin)'),
+	'ALTER TABLE t ALTER doc TYPE json', 'ALTER TABLE IF EXISTS absent ALTER c TYPE bigint',
 	'ALTER INDEX gone RENAME TO going', 'REINDEX TABLE t', 'DROP INDEX going', 'DROP INDEX going',
 	'ALTER TABLE t RENAME "A b" TO b', 'ALTER TABLE t DROP tags', 'UPDATE t SET b = 0 WHERE id = 1')
 {
@@ -73,6 +80,7 @@ like(error_of('ALTER TABLE t ALTER id TYPE bigint'), qr/^42P16 .*key column "id"
 	"a parent's key keeps its type, for a reason that the error gives");
 like(messages_of($db, 'ALTER TABLE t DROP CONSTRAINT t_pkey'), qr/WARNING.*stays unique/, 'dropping it warns');
 like(error_of('ALTER TABLE t ADD PRIMARY KEY (id, b)'), qr/^42809 .*row key/s, 'another key is refused');
+is(state_of($db, 'ALTER TABLE t ADD PRIMARY KEY (id) DEFERRABLE'), '42809', '... and so is a deferrable one');
 is(state_of($db, 'ALTER TABLE t ADD PRIMARY KEY (id)'), '', 'the same key can be added again');
 $db->do(q{SELECT htable_remove_parent('t'); SELECT htable_move_back('t')});
 is(indexes('public'), indexes('twin'), 'a move back gives the indexes of the local twin, with their names');
@@ -91,6 +99,14 @@ $db->do(q{UPDATE d SET m = 'good' WHERE m = 'bad'});
 is(state_of($db, "$remedy; $rename") . outcome($db, 'TABLE d'), '1,NULL; 2,good', "the hint frees a default's label");
 $db->do(q{ALTER FOREIGN TABLE d OPTIONS (exclusive 'true'); ALTER TABLE d ADD n int NOT NULL DEFAULT 1; CREATE INDEX ON d (n)});
 is(state_of($db, 'ALTER TABLE d ALTER n DROP NOT NULL'), '55000', 'an indexed column keeps its form of NULL');
+$db->do(q{ALTER TABLE d ADD v varchar(5) DEFAULT 'a   '; CREATE INDEX ON d (v)});
+is(state_of($db, 'ALTER TABLE d ALTER v TYPE varchar(2)'), '0A000', 'a shorter type cannot cut an indexed default');
+is(state_of($db, 'ALTER TABLE d ALTER v TYPE varchar(4)'), '', '... but may keep it');
+$db->do(<<'SQL');
+DROP INDEX d_n_idx, d_v_idx; ALTER SERVER hbase OPTIONS (SET unbuilt_indexes 'on'); CREATE INDEX ON d (lower(v));
+ALTER FOREIGN TABLE d OPTIONS (DROP exclusive); REINDEX TABLE d
+SQL
+unlike(value($db, 'SELECT ftoptions FROM pg_foreign_table'), qr/exclusive/, 'REINDEX does not make a table exclusive');
 
 hbase_tables($db, $name, 'drops');
 done_testing();
