@@ -119,14 +119,18 @@ check_may_build(const HtableIndexCommand *command, Oid relid)
 						 quote_identifier(GetUserNameFromId(GetUserId(), false)))));
 }
 
+static bool
+may_create_in_schema(Oid relid)
+{
+	return DatumGetBool(DirectFunctionCall2(has_schema_privilege_id, ObjectIdGetDatum(get_rel_namespace(relid)),
+											CStringGetTextDatum("CREATE")));
+}
+
 static void
 check_may_create_in_schema(Oid relid)
 {
-	Oid			schema = get_rel_namespace(relid);
-
-	if (!DatumGetBool(DirectFunctionCall2(has_schema_privilege_id, ObjectIdGetDatum(schema),
-										  CStringGetTextDatum("CREATE"))))
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(schema));
+	if (!may_create_in_schema(relid))
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(get_rel_namespace(relid)));
 }
 
 /* Raises an error or, with `if_not_exists`, returns false if the name is taken. */
@@ -247,23 +251,37 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 	}
 }
 
-/* Raises the error of a local table if an unbuilt index does not accept the new type of this column. */
+static void
+describe_unbuilt_index(void *name)
+{
+	errcontext("checking the definition of index \"%s\"", (char *) name);
+}
+
+/*
+ * Raises the error of a local table if an unbuilt index does not accept the new type of this column.  The trial needs
+ * CREATE on the schema, which ALTER TABLE must not require; without it, htable_move_back reports the index.
+ */
 static void
 check_unbuilt_indexes_of_column(Oid relid, const char *column)
 {
 	ListCell   *lc;
 
+	if (!may_create_in_schema(relid))
+		return;
 	foreach(lc, htable_load_index_definitions(relid))
 	{
 		const HtableIndexDefinition *index = lfirst(lc);
+		ErrorContextCallback context = {error_context_stack, describe_unbuilt_index, (void *) index->name};
 		RawStmt    *parsed;
 
 		if (index->unbuilt == NULL || !htable_index_uses_column(index, column))
 			continue;
 		parsed = linitial(raw_parser(htable_index_definition_sql("t", index), RAW_PARSE_DEFAULT));
+		error_context_stack = &context;
 		EventTriggerInhibitCommandCollection();
 		(void) htable_validate_unbuilt_index(relid, castNode(IndexStmt, parsed->stmt));
 		EventTriggerUndoInhibitCommandCollection();
+		error_context_stack = context.previous;
 	}
 }
 

@@ -180,7 +180,8 @@ htable_rename_column_in_indexes(Oid relid, const char *old_name, const char *new
 bool
 htable_index_uses_column(const HtableIndexDefinition *index, const char *name)
 {
-	bool		is_used = htable_list_has_name(index->included, name) || find_references(index->predicate, name) != NULL;
+	bool		is_used = htable_list_has_name(index->included, name) ||
+		find_references(index->predicate, name) != NULL;
 	ListCell   *lc;
 
 	foreach(lc, index->columns)

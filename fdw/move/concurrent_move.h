@@ -67,7 +67,7 @@ typedef struct HtableMoveState
 	HtableMovePhase phase;
 	int			percent_done;
 	BlockNumber blocks_done;	/* At most `blocks`. */
-	BlockNumber blocks;			/* The table's size when the trigger was created.  Later blocks have only logged rows. */
+	BlockNumber blocks;			/* The table's size when the trigger was created.  Later rows are all logged. */
 	int64		fingerprints[HTABLE_MOVE_FINGERPRINTS];
 
 	/* These tell the move from its image in a copy of the database. */

@@ -162,7 +162,8 @@ holder_is_stuck(const List *tables)
 
 	for (int i = 0; i < list_length(tables); i++)
 		is_ours = psprintf("%s OR relation = %u", is_ours, list_nth_oid(tables, i));
-	return htable_query(MyDatabaseId, psprintf("SELECT 1 FROM pg_locks, LATERAL (SELECT database = $1 AND (%s)) o (ours) "
+	return htable_query(MyDatabaseId, psprintf("SELECT 1 FROM pg_locks, "
+											   "LATERAL (SELECT database = $1 AND (%s)) o (ours) "
 											   "GROUP BY pid HAVING bool_or(granted AND ours) AND bool_or(NOT granted "
 											   "AND (ours OR waitstart < clock_timestamp() - interval '%d ms'))",
 											   is_ours, DeadlockTimeout / 2)) != NIL;

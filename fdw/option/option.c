@@ -395,8 +395,8 @@ static const HtableOption rows[] = {
 		"The codec, such as GZ, LZ4, SNAPPY or ZSTD, of the HBase tables that moves and index builds create.",
 	.check = htable_check_codec},
 	{ForeignServerRelationId, "unbuilt_indexes", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(unbuilt_indexes),
-		"Keeps only the definition of a non-unique index that HBase cannot build, instead of refusing it. Searches that "
-	"need the index scan the table."},
+		"Keeps only the definition of a non-unique index that HBase cannot build, instead of refusing it. "
+	"Searches that need the index scan the table."},
 	{ForeignServerRelationId, "bulk_skips_peers", HTABLE_OPTION_BOOLEAN, "off", INHERITED(bulk_skips_peers),
 	"Allows write_mode bulk for a replicated column family, although replication peers may not get the rows."},
 	{ForeignServerRelationId, "weak_write_check", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(weak_write_check),

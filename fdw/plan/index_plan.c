@@ -191,11 +191,18 @@ match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *
 {
 	List	   *own = is_andclause(arm) ? ((BoolExpr *) arm)->args : list_make1(arm);
 	const HtableRelInfo *info = rel->fdw_private;
-	/* Other clauses are evaluated again for each arm, so they are added only where they can fix another column. */
 	List	   *all = list_concat_copy(own, other_clauses);
-	HtableIndexUse *best = match_clauses_to_index(root, rel, row_key, info->mapping->nkeys > 1 ? all : own);
+	List	   *without_lists = list_copy(own);
+	HtableIndexUse *best;
 	ListCell   *lc;
 
+	/* A list of values is evaluated again for each arm, so it is added only where it can fix another column. */
+	foreach(lc, other_clauses)
+	{
+		if (IsA(lfirst_node(RestrictInfo, lc)->clause, OpExpr))
+			without_lists = lappend(without_lists, lfirst(lc));
+	}
+	best = match_clauses_to_index(root, rel, row_key, info->mapping->nkeys > 1 ? all : without_lists);
 	if (best->classified->keys > 0 && best->classified->computed == NIL)
 	{
 		best->entries = Min(best->entries, best->classified->keys);
@@ -206,7 +213,7 @@ match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *
 	{
 		const HtableIndex *index = lfirst(lc);
 		HtableIndexUse *use = index->definition == NULL ? NULL :
-			match_clauses_to_index(root, rel, index, list_length(index->definition->columns) > 1 ? all : own);
+			match_clauses_to_index(root, rel, index, list_length(index->definition->columns) > 1 ? all : without_lists);
 
 		if (use != NULL && index_serves_clauses(rel, use, own) && (best == NULL || use->entries < best->entries))
 			best = use;

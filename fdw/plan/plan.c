@@ -262,7 +262,7 @@ add_index_paths(PlannerInfo *root, RelOptInfo *rel)
 		return false;
 	path = make_index_path(root, rel, use, use->entries, NULL);
 	order = htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false);
-	/* The rows are fetched in key order anyway.  With that order promised, a fallback to the table ends at the LIMIT. */
+	/* The rows are fetched in key order anyway.  With that order promised, a fallback scan ends at the LIMIT. */
 	if (order.pathkeys != NIL && htable_may_stop_early(root, order.pathkeys) &&
 		!(IS_OTHER_REL(rel) && info->has_changing_hash))
 	{

@@ -35,7 +35,8 @@ sub assignment { my ($column) = @_; return "$column = " . value_of($column) }
 
 sub predicate
 {
-	return '(' . join(' OR ', map { chance(0.3) ? assignment('id') : predicate() } 0 .. 1 + rand 2) . ')' if chance(0.2);
+	return '(' . join(' OR ', map { chance(0.3) ? assignment('id') : predicate() } 0 .. 1 + rand 2) . ')'
+		if chance(0.2);
 	my $c = pick(qw(a a u u d f s n));
 	my ($x, $y) = map { pick(@{ $values{$c} }) } 1, 2;
 	return pick("$c = $x", "$c = $x", "$c IN ($x, $y)", "$c BETWEEN $x AND $y", "$c > $x AND $c < $y", "$c IS NULL",

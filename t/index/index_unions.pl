@@ -25,7 +25,8 @@ CREATE TABLE t (LIKE twin INCLUDING ALL); INSERT INTO t TABLE twin;
 CREATE INDEX by_a ON t (a); CREATE INDEX by_b ON t (b); CREATE INDEX by_tenant ON t (tenant);
 SELECT htable_move('t', 'hbase', '$name'), htable_create_table('hbase', '${name}_salted', '["d"]');
 CREATE FOREIGN TABLE salted (id int, a int, b int, tenant int, x int) SERVER hbase OPTIONS (table_name '${name}_salted',
-	family 'd', key 'id', encoding 'postgres', salt_buckets '4', row_marker 'd:_', write_mode 'transaction', exclusive 'on');
+	family 'd', key 'id', encoding 'postgres', salt_buckets '4', row_marker 'd:_', write_mode 'transaction',
+	exclusive 'on');
 INSERT INTO salted TABLE twin
 SQL
 $db->do('CREATE INDEX salted_a ON salted (a); CREATE INDEX salted_b ON salted (b)');
@@ -43,11 +44,13 @@ sub reads_few
 for my $table (qw(t salted))
 {
 	reads_few($table, "WHERE $_") for 'id IN (1, 2, 0) OR a = 2', 'a = 1 OR b = 1 OR a BETWEEN 5 AND 9 OR id = 20',
-		'b IS NULL OR id = (SELECT 3)', '(a = 1 AND x = 2) OR (b = 4 AND x > 9)', 'a = 9 OR b = 3 ORDER BY id DESC LIMIT 2';
+		'b IS NULL OR id = (SELECT 3)', '(a = 1 AND x = 2) OR (b = 4 AND x > 9)',
+		'a = 9 OR b = 3 ORDER BY id DESC LIMIT 2', '(a > 2000 OR id = 1) AND a < 2005';
 }
 my $query = 'SELECT * FROM t WHERE id = 1 OR b = 2 OR a = 3 OR b = 4';
 is(search_of($query), 'index by_a or index by_b or row key', 'EXPLAIN names all indexes');
-is(search_of("SELECT * FROM t WHERE $_"), 'scan', "no union: $_") for 'a = 1 OR x = 1', 'id < 9 OR a = 1', 'a > 9 OR b = 1';
+is(search_of("SELECT * FROM t WHERE $_"), 'scan', "no union: $_")
+	for 'a = 1 OR x = 1', 'id < 9 OR a = 1', 'a > 9 OR b = 1';
 is(search_of('SELECT * FROM t WHERE tenant = 1 AND (a = 1 OR b = 2)'), 'index by_a or index by_b',
 	'a union replaces a broad index');
 is(search_of('SELECT * FROM t WHERE a = 1 AND (tenant = 1 OR b = 2)'), 'index by_a', '... but no narrow one');
@@ -56,7 +59,8 @@ cmp_ok(examined('SELECT (SELECT count(*) FROM t WHERE a = g OR b = g) FROM gener
 
 # ---- wrong estimates ----
 
-$db->do('SET plan_cache_mode = force_generic_plan; PREPARE wide AS SELECT count(x) FROM t WHERE a BETWEEN $1 AND $2 OR id = 1');
+$db->do('SET plan_cache_mode = force_generic_plan;
+	PREPARE wide AS SELECT count(x) FROM t WHERE a BETWEEN $1 AND $2 OR id = 1');
 is(value($db, 'EXECUTE wide (2, 9999)'), 9999, 'a union that lists most rows gives them all');
 cmp_ok(examined('EXECUTE wide (2, 9999)'), '<=', 13_000, '... for little more than a scan');
 $db->do('PREPARE both_wide AS SELECT count(x) FROM t WHERE tenant = 1 AND (a BETWEEN $1 AND $2 OR id = 1)');
@@ -66,7 +70,8 @@ cmp_ok(examined('EXECUTE both_wide (2, 9999)'), '<=', 6000, '... or turns to ano
 
 $db->do(q{BEGIN; SET LOCAL htable_fdw.enable_index_union = off});
 is(search_of($query) . ' ' . outcome($db, $query), 'scan ' . outcome($db, $query =~ s/ t / twin /r), 'it has a switch');
-$db->do(q{ROLLBACK; BEGIN; ALTER FOREIGN TABLE t OPTIONS (full_scan 'error'); SET LOCAL htable_fdw.examined_rows_limit = 100});
+$db->do(q{ROLLBACK; BEGIN; ALTER FOREIGN TABLE t OPTIONS (full_scan 'error');
+	SET LOCAL htable_fdw.examined_rows_limit = 100});
 is(state_of($db, $query), '', 'it is no full scan, and fits a small budget');
 is(state_of($db, 'SELECT * FROM t WHERE a BETWEEN 1 AND 200 OR id = 1'), '53400', '... to which it counts');
 $db->do('ROLLBACK; BEGIN');
@@ -86,7 +91,8 @@ $db->do('ROLLBACK');
 
 # Each transaction moves ten rows from one arm to the other.
 $db->do('UPDATE t SET a = -1, b = 0 WHERE id <= 10');
-$writer->do(q{DO $$ BEGIN LOOP UPDATE t SET a = b, b = a WHERE id <= 10; COMMIT; END LOOP; END $$}, { pg_async => PG_ASYNC });
+$writer->do(q{DO $$ BEGIN LOOP UPDATE t SET a = b, b = a WHERE id <= 10; COMMIT; END LOOP; END $$},
+	{ pg_async => PG_ASYNC });
 my $moving = 'SELECT count(*), count(DISTINCT id) FROM t WHERE a = -1 OR b = -1';
 is(search_of($moving), 'index by_a or index by_b', 'a union runs beside a writer');
 is(scalar(grep { value($db, $moving) ne '10 10' } 1 .. 300), 0, '... and returns each row once');

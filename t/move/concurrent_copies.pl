@@ -25,7 +25,8 @@ sub begin_move
 {
 	$pg->run('DROP SCHEMA IF EXISTS postgres CASCADE; CREATE SCHEMA postgres');
 	hbase_tables($pg->db, $name, 'drops');
-	$pg->run('CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE); INSERT INTO t SELECT g, g FROM generate_series(1, 99) g');
+	$pg->run('CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE);
+		INSERT INTO t SELECT g, g FROM generate_series(1, 99) g');
 	return stop_before_switch($pg->db, $pg->session, 't', $call);
 }
 

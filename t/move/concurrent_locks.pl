@@ -22,7 +22,8 @@ sub start_over
 {
 	$db->do('DROP SCHEMA IF EXISTS s CASCADE; CREATE SCHEMA s');
 	hbase_tables($db, $name, 'drops');
-	return $db->do('CREATE TABLE up (id int PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES up, n int);'
+	return $db->do(
+		'CREATE TABLE up (id int PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES up, n int);'
 		. ' INSERT INTO t SELECT g, NULL, 0 FROM generate_series(1, 100) g; CREATE TABLE twin AS TABLE t');
 }
 
@@ -31,7 +32,8 @@ sub move_beside
 {
 	my @bodies = @_;
 	start_over();
-	$clients[$_]->do("DO \$\$ BEGIN LOOP $bodies[$_]; COMMIT; END LOOP; END \$\$", { pg_async => PG_ASYNC }) for 0 .. $#bodies;
+	$clients[$_]->do("DO \$\$ BEGIN LOOP $bodies[$_]; COMMIT; END LOOP; END \$\$", { pg_async => PG_ASYNC })
+		for 0 .. $#bodies;
 	my $result = state_of($mover, $call) || 'moved';
 	$db->do("SELECT pg_cancel_backend($_->{pg_pid})") for @clients[ 0 .. $#bodies ];
 	return join ' ', $result, map { substr result_of($_), 0, 5 } @clients[ 0 .. $#bodies ];

@@ -20,7 +20,8 @@ hbase_tables($db, $name, 'drops');
 $db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_") for values %role;
 $db->do(<<"SQL");
 GRANT pg_read_all_data, pg_write_all_data TO $role{mighty};
-CREATE SCHEMA open; GRANT ALL ON SCHEMA open TO PUBLIC; CREATE TABLE open.ran (who name); GRANT ALL ON open.ran TO PUBLIC;
+CREATE SCHEMA open; GRANT ALL ON SCHEMA open TO PUBLIC;
+CREATE TABLE open.ran (who name); GRANT ALL ON open.ran TO PUBLIC;
 CREATE FUNCTION notes_user() RETURNS bool LANGUAGE sql
 	AS 'SELECT set_config(''test.who'', current_user, false) <> session_user';
 CREATE DOMAIN code AS varchar; CREATE DOMAIN checked AS int CHECK (VALUE < 100 OR public.notes_user());

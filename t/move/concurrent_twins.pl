@@ -62,7 +62,8 @@ sub start_clients
 		"BEGIN;\nSELECT change(:kind, :a, :b);\n\\if :a % 10 = 0\nROLLBACK;\n\\else\nCOMMIT;\n\\endif\n";
 	close $file or die "$script: $!\n";
 	$clients->{pid} = open $clients->{output}, '-|',
-		"exec pgbench -n -c 2 -R 100 -T 999 -f $script -h $pg->{home} -p 5432 -U postgres app 2>&1" or die "pgbench: $!\n";
+		"exec pgbench -n -c 2 -R 100 -T 999 -f $script -h $pg->{home} -p 5432 -U postgres app 2>&1"
+		or die "pgbench: $!\n";
 	return;
 }
 
@@ -113,7 +114,8 @@ sub move
 		undef $way;
 	}
 	close $psql;
-	note 'the call has ended in ', $printed =~ /^CALL$/m ? 'success' : ($printed =~ /(phase [a-z ]+):/g)[-1] // 'no phase';
+	note 'the call has ended in ',
+		$printed =~ /^CALL$/m ? 'success' : ($printed =~ /(phase [a-z ]+):/g)[-1] // 'no phase';
 	$pg->run('ALTER SYSTEM RESET synchronous_standby_names', 'SELECT pg_reload_conf()');
 	return $printed;
 }

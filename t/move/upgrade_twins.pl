@@ -35,7 +35,8 @@ sub both
 	my ($expected, $found) = map { outcome($_, $sql) } $local, $foreign;
 	push @log, $sql;
 	die join("\n", @log, "local: $expected", "foreign: $found", $foreign->errstr // ''), "\n" if $found ne $expected;
-	$seen{union}++ if $sql =~ /^SELECT.* OR / && $found !~ /^SQL/ && plan_of($foreign, $sql, 'COSTS OFF') =~ /index \w+ or/;
+	$seen{union}++
+		if $sql =~ /^SELECT.* OR / && $found !~ /^SQL/ && plan_of($foreign, $sql, 'COSTS OFF') =~ /index \w+ or/;
 	return $found !~ /^SQLSTATE/;
 }
 
@@ -70,7 +71,8 @@ sub migration
 		$type =~ /\[|json/ ? 'CREATE INDEX ON t USING gin (c)' : ('CREATE UNIQUE INDEX ON t (a, c)') x 2,
 		'ALTER TABLE t ALTER c SET DEFAULT ' . value_of(), 'ALTER TABLE t ADD CHECK (c IS NOT NULL OR id < 20)',
 		'ALTER TABLE t RENAME c TO z; ALTER TABLE t RENAME z TO c', 'DROP INDEX t_c_idx', 'DROP INDEX t_expr_a_idx',
-		'ALTER TABLE t ALTER c SET NOT NULL', 'ANALYZE t', $retyped{$type} ? ("ALTER TABLE t ALTER c TYPE $retyped{$type}") x 3 : ());
+		'ALTER TABLE t ALTER c SET NOT NULL', 'ANALYZE t',
+		$retyped{$type} ? ("ALTER TABLE t ALTER c TYPE $retyped{$type}") x 3 : ());
 }
 
 sub round

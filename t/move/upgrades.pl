@@ -31,8 +31,10 @@ sub indexes
 
 both(<<'SQL');
 CREATE TABLE t (id int PRIMARY KEY, tags text[], doc jsonb, "A b" text, words tsvector, at timestamp);
-CREATE INDEX ON t USING gin (tags) WITH (fastupdate = off); CREATE INDEX ON t USING gist (words tsvector_ops (siglen = 64));
-CREATE INDEX ON t (at); INSERT INTO t SELECT g, '{a}', '{}', g, '', '2020-01-01'::date + g FROM generate_series(1, 2000) g
+CREATE INDEX ON t USING gin (tags) WITH (fastupdate = off);
+CREATE INDEX ON t USING gist (words tsvector_ops (siglen = 64));
+CREATE INDEX ON t (at);
+INSERT INTO t SELECT g, '{a}', '{}', g, '', '2020-01-01'::date + g FROM generate_series(1, 2000) g
 SQL
 my $move = "CALL htable_move_concurrently('t', 'hbase', '$name')";
 my ($consent) = error_of($move) =~ /^0A000 .*HINT: .*?(ALTER SERVER [^;]*);/s;
@@ -55,7 +57,8 @@ for my $sql (map({"CREATE INDEX $_"} 'ON t (lower("A b") DESC, (doc -> 0), (id +
 	my ($expected, $found) = both($sql);
 	is($found, $expected, "as on a local table: $sql");
 }
-is(state_of($db, "CREATE INDEX CONCURRENTLY by_b ON $_.t (upper(b))"), '', "CONCURRENTLY works in $_") for qw(twin public);
+is(state_of($db, "CREATE INDEX CONCURRENTLY by_b ON $_.t (upper(b))"), '', "CONCURRENTLY works in $_")
+	for qw(twin public);
 is(state_of($db, 'CREATE UNIQUE INDEX ON t (lower(b))'), '0A000', 'a unique index is never unbuilt');
 $db->do(q{ALTER SERVER hbase OPTIONS (SET unbuilt_indexes 'off')});
 like(error_of('CREATE INDEX ON t (md5(b))'), qr/^0A000 .*OPTIONS \(SET unbuilt_indexes 'on'\)/s,
@@ -72,7 +75,8 @@ is(state_of($db, "SET LOCAL timezone = 'Asia/Jakarta'; $retype"), '0A000', 'a ch
 $db->do(q{SELECT htable_add_parent('t')});
 is(join('', both("UPDATE t SET at = '2020-01-05' WHERE id = 9; $retype")), '', 'a change that keeps them is not');
 is(outcome($db, q{SELECT id FROM t WHERE at = '2020-01-05'}), '4; 9', '... and the index finds all rows');
-like(plan_of($db, q{SELECT id FROM t WHERE at = '2020-01-05'}), qr/found by index t_at_idx(?!.*Not Used)/s, '... itself');
+like(plan_of($db, q{SELECT id FROM t WHERE at = '2020-01-05'}), qr/found by index t_at_idx(?!.*Not Used)/s,
+	'... itself');
 
 # ---- the key of a parent ----
 
@@ -97,7 +101,8 @@ my $rename = q{ALTER TYPE mood RENAME VALUE 'bad' TO 'poor'};
 my ($remedy) = error_of($rename) =~ /Then run (ALTER [^.]*)\./;
 $db->do(q{UPDATE d SET m = 'good' WHERE m = 'bad'});
 is(state_of($db, "$remedy; $rename") . outcome($db, 'TABLE d'), '1,NULL; 2,good', "the hint frees a default's label");
-$db->do(q{ALTER FOREIGN TABLE d OPTIONS (exclusive 'true'); ALTER TABLE d ADD n int NOT NULL DEFAULT 1; CREATE INDEX ON d (n)});
+$db->do(q{ALTER FOREIGN TABLE d OPTIONS (exclusive 'true');
+	ALTER TABLE d ADD n int NOT NULL DEFAULT 1; CREATE INDEX ON d (n)});
 is(state_of($db, 'ALTER TABLE d ALTER n DROP NOT NULL'), '55000', 'an indexed column keeps its form of NULL');
 $db->do(q{ALTER TABLE d ADD v varchar(5) DEFAULT 'a   '; CREATE INDEX ON d (v)});
 is(state_of($db, 'ALTER TABLE d ALTER v TYPE varchar(2)'), '0A000', 'a shorter type cannot cut an indexed default');
@@ -107,6 +112,10 @@ DROP INDEX d_n_idx, d_v_idx; ALTER SERVER hbase OPTIONS (SET unbuilt_indexes 'on
 ALTER FOREIGN TABLE d OPTIONS (DROP exclusive); REINDEX TABLE d
 SQL
 unlike(value($db, 'SELECT ftoptions FROM pg_foreign_table'), qr/exclusive/, 'REINDEX does not make a table exclusive');
+is(state_of($db, 'BEGIN; ALTER TABLE d OWNER TO pg_monitor; CREATE USER MAPPING FOR pg_monitor SERVER hbase;'
+	. ' SET LOCAL ROLE pg_monitor; ALTER TABLE d ALTER v TYPE varchar(9)'), '',
+	'a longer type needs no CREATE privilege');
+$db->do('ROLLBACK');
 
 hbase_tables($db, $name, 'drops');
 done_testing();
