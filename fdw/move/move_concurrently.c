@@ -505,14 +505,20 @@ announce_completion(MoveCall *call)
 	call->state.is_completing = true;
 }
 
-/* This reopens the regions, which must delay neither the switch nor the application after it. */
+/*
+ * This reopens the regions, which flushes them and may start compactions.  Neither must delay the switch, or the
+ * application's first transactions on HBase, whose blocks are not cached yet.
+ */
 static void
 mark_complete(MoveCall *call)
 {
 	const char *mark = htable_move_expected_mark(&call->state, call->hbase_name, true, true);
+	rc_error	ignored;
 
+	unlock_local_table(call);
 	if (strcmp(read_mark(call), mark) != 0)
 		htable_move_change_mark(call->connection, call->hbase_name, mark);
+	(void) htable_run_chore(call->connection, call->hbase_name, RC_CHORE_COMPACT, true, &ignored);
 	call->is_marked_complete = true;
 }
 
