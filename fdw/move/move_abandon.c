@@ -12,6 +12,7 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "storage/lmgr.h"
+#include "utils/snapmgr.h"
 
 PG_FUNCTION_INFO_V1(htable_move_abandon);
 
@@ -98,6 +99,7 @@ htable_move_abandon(PG_FUNCTION_ARGS)
 
 	stop_logging(relid);
 	move = htable_move_lock_and_begin(relid, PROCEDURE_NAME, AccessShareLock);
+	PushActiveSnapshot(GetLatestSnapshot());
 	if (!htable_move_load_state(relid, &abandoned.state))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -118,6 +120,7 @@ htable_move_abandon(PG_FUNCTION_ARGS)
 				 errdetail("It belongs to the database of which this one is a copy.")));
 	else
 		drop_hbase_tables_or_warn(&abandoned);
+	PopActiveSnapshot();
 	htable_move_end_call(move);
 	htable_move_end_procedure(relid);
 	PG_RETURN_VOID();
