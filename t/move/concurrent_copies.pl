@@ -105,13 +105,13 @@ $pg->run("ALTER SERVER hbase OPTIONS (SET quorum '$ENV{HTABLE_QUORUM}', DROP ope
 # The event trigger pauses the switch beyond its deadline.  The rows that it changes there are not yet in HBase.
 begin_move();
 $pg->run(<<'SQL');
-CREATE TABLE down (t int REFERENCES t); CREATE SEQUENCE go;
+CREATE TABLE down (t int REFERENCES t); CREATE SEQUENCE go; CREATE SEQUENCE deadlines;
 CREATE TABLE twin AS SELECT id, -v AS v FROM t WHERE id < 90;
 CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
 	IF EXISTS (SELECT FROM t WHERE id = 99) THEN UPDATE t SET v = -v; DELETE FROM t WHERE id >= 90; END IF;
 	LOOP BEGIN
 		WHILE NOT (SELECT is_called FROM go) LOOP PERFORM pg_sleep(0.01); END LOOP; RETURN;
-	EXCEPTION WHEN lock_not_available THEN END; END LOOP;
+	EXCEPTION WHEN lock_not_available THEN PERFORM nextval('deadlines'); END; END LOOP;
 END $$;
 CREATE EVENT TRIGGER pause ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION pause()
 SQL
@@ -124,16 +124,22 @@ sub waits_for
 	}) || die "the move does not wait for $event\n";
 }
 
-my $mover = $pg->session;
-$mover->do($call, { pg_async => PG_ASYNC });
-waits_for($mover, 'PgSleep');
+# Returns a session whose switch is paused, and has outlived its deadline.
+sub paused_mover
+{
+	my $before = $pg->value(q{SELECT nextval('deadlines')});
+	my $mover = $pg->session;
+	$mover->do($call, { pg_async => PG_ASYNC });
+	eventually(sub { $pg->value('SELECT last_value FROM deadlines') > $before }) or die "the switch does not pause\n";
+	return $mover;
+}
+
+my $mover = paused_mover();
 $pg->crash($mover->{pg_pid});
 is(outcome($pg->db, 'SELECT count(*), min(v), (SELECT phase FROM htable_moves) FROM t'), '99,1,switch',
 	'a crash before the commit record leaves the local table');
 
-$mover = $pg->session;
-$mover->do($call, { pg_async => PG_ASYNC });
-waits_for($mover, 'PgSleep');
+$mover = paused_mover();
 $pg->run(q{ALTER SYSTEM SET synchronous_standby_names = 'absent'}, 'SELECT pg_reload_conf()', 'CHECKPOINT',
 	q{SET synchronous_commit = local; SELECT nextval('go')});
 waits_for($mover, 'SyncRep');
