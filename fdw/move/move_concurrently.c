@@ -481,7 +481,6 @@ measure_copy(MoveCall *call)
 	AcquireSampleRowsFunc unused;
 
 	unlock_local_table(call);
-	htable_move_waive_budget();
 	call->megabytes = htable_move_megabytes_in_hbase(call->state.copy, call->connection, call->local_bytes);
 	(void) GetFdwRoutineForRelation(copy, false)->AnalyzeForeignTable(copy, &unused, &call->pages);
 	table_close(copy, NoLock);

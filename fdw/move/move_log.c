@@ -42,7 +42,7 @@ PG_FUNCTION_INFO_V1(htable_log_moved_key);
 
 /* ---- the trigger ---- */
 
-static StringInfo
+static rc_bytes
 key_of_row(const Trigger *trigger, TupleTableSlot *row)
 {
 	StringInfo	key = makeStringInfo();
@@ -51,13 +51,13 @@ key_of_row(const Trigger *trigger, TupleTableSlot *row)
 	for (int i = 0; i < trigger->tgnargs; i++)
 		attnums = lappend_int(attnums, atoi(trigger->tgargs[i]));
 	htable_serialize_key_values(key, row, attnums);
-	return key;
+	return htable_bytes_view(key->data, key->len);
 }
 
 static void
-insert_key(Relation log, const StringInfoData *key)
+insert_key(Relation log, rc_bytes key)
 {
-	Datum		value = htable_bytes_datum(htable_bytes_view(key->data, key->len));
+	Datum		value = htable_bytes_datum(key);
 
 	heap_insert(log, heap_form_tuple(RelationGetDescr(log), &value, &(bool) {false}), GetCurrentCommandId(true),
 				HEAP_INSERT_NO_LOGICAL, NULL);
@@ -68,8 +68,8 @@ Datum
 htable_log_moved_key(PG_FUNCTION_ARGS)
 {
 	const TriggerData *data = (const TriggerData *) fcinfo->context;
-	StringInfo	key;
-	StringInfo	new_key;
+	rc_bytes	key;
+	rc_bytes	new_key;
 	Relation	log;
 
 	if (!CALLED_AS_TRIGGER(fcinfo) || !data->tg_trigger->tgisinternal || !TRIGGER_FIRED_FOR_ROW(data->tg_event))
@@ -77,7 +77,7 @@ htable_log_moved_key(PG_FUNCTION_ARGS)
 	log = table_open(htable_move_log_of(RelationGetRelid(data->tg_relation)), RowExclusiveLock);
 	insert_key(log, key = key_of_row(data->tg_trigger, data->tg_trigslot));
 	new_key = TRIGGER_FIRED_BY_UPDATE(data->tg_event) ? key_of_row(data->tg_trigger, data->tg_newslot) : key;
-	if (new_key->len != key->len || memcmp(new_key->data, key->data, key->len) != 0)
+	if (!rc_bytes_equal(new_key, key))
 		insert_key(log, new_key);
 	table_close(log, NoLock);
 	return PointerGetDatum(NULL);

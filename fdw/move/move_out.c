@@ -441,8 +441,8 @@ check_server_usage_privilege(const HtableTableMove *move, const char *server_nam
 }
 
 /* The move reads only the rows that it has written, and would fail only after it had written them all. */
-void
-htable_move_waive_budget(void)
+static void
+waive_budget(void)
 {
 	(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "-1", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, 0, false);
@@ -456,7 +456,7 @@ htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *k
 	move->serverid = get_foreign_server_oid(server_name, false);
 	htable_migrate_lock_type(get_rel_type_id(move->relid));
 	choose_row_key_columns(move, key);
-	htable_move_waive_budget();
+	waive_budget();
 }
 
 void

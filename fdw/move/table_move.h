@@ -223,9 +223,6 @@ extern void htable_move_make_local(Oid relid);
 /* Checks the relkind and the privileges on the server, and chooses the row key.  `key` may be NULL. */
 extern void htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *key);
 
-/* Lifts htable_fdw.examined_rows_limit until the call ends.  htable_move_prepare includes this. */
-extern void htable_move_waive_budget(void);
-
 /* Drops the foreign keys for the duration of the call, and raises 0A000 if the table has obstacles. */
 extern void htable_move_check_table(HtableTableMove *move);
 
