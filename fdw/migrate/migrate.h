@@ -231,6 +231,9 @@ extern void htable_migrate_check_row_type(Oid relid, CommandId start);
  */
 extern void htable_migrate_lock_type(Oid typid);
 
+/* Locks the types of a relation's columns, but not its row type, for which most forms of ALTER TABLE would wait. */
+extern void htable_migrate_lock_column_types(Oid relid);
+
 /* Does the partition of a value of this type depend on OIDs, which a restore changes? */
 extern bool htable_partitioning_depends_on_oids(Oid typid, char strategy);
 

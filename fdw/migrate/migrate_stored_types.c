@@ -210,10 +210,15 @@ type_change_affects_column(TypeChange *change, Relation rel)
 /* ---- the changes ---- */
 
 void
+htable_migrate_lock_column_types(Oid relid)
+{
+	for (AttrNumber attnum = 1; SearchSysCacheExists2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(attnum)); attnum++)
+		htable_migrate_lock_type(get_atttype(relid, attnum));
+}
+
+void
 htable_migrate_lock_type(Oid typid)
 {
-	Oid			relid;
-
 	if (typid < FirstNormalObjectId)
 		return;
 	check_stack_depth();
@@ -222,9 +227,7 @@ htable_migrate_lock_type(Oid typid)
 	htable_migrate_lock_type(get_element_type(typid));
 	htable_migrate_lock_type(get_range_subtype(typid));
 	htable_migrate_lock_type(get_multirange_range(typid));
-	relid = get_typ_typrelid(typid);
-	for (AttrNumber attnum = 1; SearchSysCacheExists2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(attnum)); attnum++)
-		htable_migrate_lock_type(get_atttype(relid, attnum));
+	htable_migrate_lock_column_types(get_typ_typrelid(typid));
 }
 
 static const char *

@@ -36,11 +36,11 @@ extern int64 htable_move_count_keys(Oid log);
 /* If not, applying any key takes a scan of the copy. */
 extern bool htable_move_can_look_up_keys(Oid copy);
 
-/*
- * Removes up to `limit` keys from the log, and gives the copy the rows that they have in the snapshot.  Returns the
- * number of keys that the log had.
- */
-extern int64 htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, int64 limit);
+/* Removes all keys from the log, and gives the copy the rows that they have in the snapshot.  Returns their number. */
+extern int64 htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot);
+
+/* Likewise, but may leave keys of a long log, which it tells in *leaves_keys.  Returns the number that the log had. */
+extern int64 htable_move_apply_part_of_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, bool *leaves_keys);
 
 /* ---- move_state.c ---- */
 
@@ -127,6 +127,12 @@ extern void htable_move_end_procedure(Oid relid);
 
 /* Commits, and begins a READ COMMITTED transaction. */
 extern void htable_move_commit(void);
+
+/*
+ * Turns lock_timeout off until the commit.  The setting is meant to keep queries from queuing behind a waiting session,
+ * and only htable_move_try_locked, which has its own limits, requests a lock that makes them queue.
+ */
+extern void htable_move_waive_lock_timeout(void);
 
 /*
  * Keeps DDL and VACUUM away from a table, and with `with_related` from all that its switch must lock.  Returns these

@@ -151,6 +151,20 @@ keep_hbase_table_until_durable(const HtableMapping *mapping)
 	ForceSyncCommit();
 }
 
+/* A subscriber may have the rows from before the move, or from copying a partitioned table through its root. */
+static void
+warn_of_published_rows(const HtableTableMove *move, const SpooledRows *rows)
+{
+	if (tuplestore_tuple_count(rows->store) > 0 &&
+		htable_move_run_sql(move, "SELECT 1 FROM pg_publication p, pg_get_publication_tables(pubname::text) t "
+							"WHERE pubinsert AND (t.relid = $1 OR t.relid IN (SELECT pg_partition_ancestors($1))) "
+							"LIMIT 1") != NIL)
+		ereport(WARNING,
+				(errmsg("a publication sends all rows of table \"%s\" as inserts", move->relname),
+				 errdetail("A subscriber that has some of them will stop at a duplicate key, or store them twice."),
+				 errhint("Delete these rows on each subscriber before it applies this transaction.")));
+}
+
 /* SQL function htable_move_back(foreign_table): turns a foreign table into a local table with the same rows. */
 Datum
 htable_move_back(PG_FUNCTION_ARGS)
@@ -191,6 +205,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 	level = htable_move_use_search_path(move);
 	insert_spooled_rows_locally(move, &rows);
 	AtEOXact_GUC(false, level);
+	warn_of_published_rows(move, &rows);
 	tuplestore_end(rows.store);
 	htable_progress_begin("building indexes and statistics");
 	if (definition != NULL)

@@ -16,7 +16,6 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "catalog/dependency.h"
-#include "storage/bufmgr.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -34,10 +33,6 @@ PG_FUNCTION_INFO_V1(htable_move_concurrently);
 /* Each bulk load flushes the regions and adds a file to each, so there are few, of at least 256 MB. */
 #define MAX_BULK_LOADS			64
 #define MIN_BLOCKS_PER_LOAD		32768
-
-/* Keys that a round applies if it may leave some.  Each round reads the whole log, so a long log gets larger rounds. */
-#define MIN_KEYS_PER_ROUND		100000
-#define KEYS_PER_ROUND_AND_BLOCK	10
 
 /* A round is short enough for the switch with fewer keys, or if rounds no longer shrink and are quick or small. */
 #define FEW_KEYS				100
@@ -60,6 +55,7 @@ typedef struct MoveCall
 	bool		is_switched;
 	double		rows;			/* At the verification. */
 	BlockNumber pages;			/* The copy's size, as ANALYZE of a foreign table measures it. */
+	int32		widths[MaxHeapAttributeNumber];	/* From htable_move_measure_widths. */
 	int64		local_bytes;
 	int64		megabytes;		/* In HBase; -1 if unknown. */
 	HtableMoveLocks locks;
@@ -71,6 +67,7 @@ typedef struct MoveCall
 	/* Results of the last round, in `results`. */
 	MemoryContext results;
 	int64		keys;			/* Number of keys that the log had. */
+	bool		leaves_keys;
 	List	   *missing_indexes;	/* The HtableIndexDefinitions that the copy lacks. */
 	char	   *checksum;
 } MoveCall;
@@ -171,6 +168,7 @@ check_hbase_table(MoveCall *call)
 static void
 run_step(MoveCall *call, MoveStep step)
 {
+	htable_move_waive_lock_timeout();
 	call->move = htable_move_lock_and_begin(call->state.relid, PROCEDURE_NAME, AccessShareLock);
 	call->move->is_concurrent = true;
 	PushActiveSnapshot(GetLatestSnapshot());
@@ -209,16 +207,6 @@ unlock_local_table(const MoveCall *call)
 
 /* ---- the beginning ---- */
 
-static BlockNumber
-blocks_of(Oid relid)
-{
-	Relation	rel = table_open(relid, AccessShareLock);
-	BlockNumber blocks = RelationGetNumberOfBlocks(rel);
-
-	table_close(rel, NoLock);
-	return blocks;
-}
-
 static void
 pg_attribute_noreturn()
 refuse_key(const HtableTableMove *move, const char *reason)
@@ -246,7 +234,7 @@ create_copy_and_log(MoveCall *call)
 	declaration = htable_move_declare(move, call->connection, call->table_name,
 									  htable_move_table_settings_as_json(move));
 	state->copy = htable_move_create_staging_table(move->relid, &declaration, PG_CATALOG_NAMESPACE);
-	if (!htable_move_can_look_up_keys(state->copy) && blocks_of(move->relid) > BLOCKS_PER_STEP)
+	if (!htable_move_can_look_up_keys(state->copy) && htable_move_blocks_of(move->relid) > BLOCKS_PER_STEP)
 		refuse_key(move, "HBase cannot look up values of the primary key's first column, so the switch would scan the "
 				   "whole table.");
 	recordDependencyOn(&(ObjectAddress) {RelationRelationId, state->copy},
@@ -293,7 +281,7 @@ create_trigger(void *arg)
 
 	htable_move_start_logging(call->move);
 	htable_move_take_fingerprints(&call->state);
-	call->state.blocks = blocks_of(call->state.relid);
+	call->state.blocks = htable_move_blocks_of(call->state.relid);
 	call->state.phase = HTABLE_MOVE_COPY;
 	return true;
 }
@@ -410,15 +398,15 @@ static void
 apply_round(MoveCall *call)
 {
 	bool		verifies = call->state.phase == HTABLE_MOVE_VERIFY;
-	int64		limit = Max(MIN_KEYS_PER_ROUND,
-							(int64) blocks_of(htable_move_log_of(call->state.relid)) * KEYS_PER_ROUND_AND_BLOCK);
+	bool		applies_all;
 	Snapshot	snapshot;
 
 	MemoryContextReset(call->results);
-	if (follow_indexes(call) || verifies)
-		limit = PG_INT64_MAX;
+	applies_all = follow_indexes(call) || verifies;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	call->keys = htable_move_apply_log(call->move, call->state.copy, snapshot, limit);
+	call->leaves_keys = false;
+	call->keys = applies_all ? htable_move_apply_log(call->move, call->state.copy, snapshot) :
+		htable_move_apply_part_of_log(call->move, call->state.copy, snapshot, &call->leaves_keys);
 	if (verifies)
 	{
 		call->checksum = MemoryContextStrdup(call->results,
@@ -429,7 +417,7 @@ apply_round(MoveCall *call)
 	note_progress(call);
 }
 
-/* Applies the log until a round is short, and thus has left no key. */
+/* Applies the log until a round is short, and has left no key. */
 static void
 catch_up(MoveCall *call)
 {
@@ -440,8 +428,8 @@ catch_up(MoveCall *call)
 		int64		quick_until = htable_instant_now() + QUICK_ROUND_MS;
 
 		run_step(call, apply_round);
-		if (call->keys < FEW_KEYS ||
-			(call->keys >= before && (call->keys < SMALL_ROUND_KEYS || htable_instant_now() < quick_until)))
+		if (call->keys < FEW_KEYS || (call->keys >= before && !call->leaves_keys &&
+									  (call->keys < SMALL_ROUND_KEYS || htable_instant_now() < quick_until)))
 			break;
 		if (call->keys >= before && ++rounds_without_gain == MAX_ROUNDS_WITHOUT_GAIN)
 			ereport(ERROR,
@@ -471,6 +459,7 @@ static void
 analyze_table(MoveCall *call)
 {
 	htable_move_run_sql(call->move, "ANALYZE %s", call->move->qualified);
+	htable_move_measure_widths(call->move, call->widths);
 	call->local_bytes = htable_move_local_bytes(call->move, true);
 }
 
@@ -555,13 +544,14 @@ switch_tables(void *arg)
 		list_length(htable_built_indexes(move->indexes)))
 		return false;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	(void) htable_move_apply_log(move, call->state.copy, snapshot, PG_INT64_MAX);
+	(void) htable_move_apply_log(move, call->state.copy, snapshot);
 	UnregisterSnapshot(snapshot);
 	declaration = declaration_of_copy(call);
 	performDeletion(&(ObjectAddress) {RelationRelationId, call->state.copy}, DROP_CASCADE, PERFORM_DELETION_INTERNAL);
 	CommandCounterIncrement();
 	htable_move_drop_local_indexes(move);
 	htable_move_make_foreign(move->relid, &declaration, call->rows, call->pages);
+	htable_move_store_widths(move, call->widths);
 	htable_move_build_indexes(move);
 	htable_move_trust_statistics_of_range(move);
 	htable_move_restore_foreign_keys(move, move->relid);

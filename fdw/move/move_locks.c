@@ -86,6 +86,12 @@ htable_move_end_procedure(Oid relid)
 	SPI_finish();
 }
 
+void
+htable_move_waive_lock_timeout(void)
+{
+	htable_override_setting("lock_timeout", "0");
+}
+
 /* ---- tables ---- */
 
 /*
@@ -135,6 +141,7 @@ try_to_exclude_maintenance(const List *tables)
 List *
 htable_move_exclude_maintenance(Oid relid, bool with_related)
 {
+	htable_move_waive_lock_timeout();
 	for (;;)
 	{
 		List	   *tables = with_related ? related_tables(relid) : list_make1_oid(relid);
@@ -190,7 +197,7 @@ lock_and_work(void *arg)
 	int			n = list_length(locks->tables);
 	int			timeout = FIRST_LOCK_TIMEOUT_MS * (1 + (int) (locks->stalled_ms / 1000));
 
-	htable_override_setting("lock_timeout", "0");
+	Assert(LockTimeout == 0);
 	enable_timeout_after(LOCK_TIMEOUT, Min(timeout, Max(DeadlockTimeout / 2, FIRST_LOCK_TIMEOUT_MS)));
 	for (int i = 0; i < n; i++)
 	{
@@ -261,6 +268,7 @@ htable_move_await_lock_holders(const HtableMoveLocks *locks)
 		SET_LOCKTAG_RELATION(*tag, MyDatabaseId, list_nth_oid(locks->tables, i));
 		tags = lappend(tags, tag);
 	}
+	htable_move_waive_lock_timeout();
 	InvalidateCatalogSnapshot();
 	WaitForLockersMultiple(tags, locks->mode, false);
 	list_free_deep(tags);

@@ -10,6 +10,8 @@
  */
 #include "concurrent_move.h"
 
+#include "fdw/pending/pending.h"
+
 #include "access/heapam.h"
 #include "access/table.h"
 #include "access/tableam.h"
@@ -39,6 +41,15 @@ PG_FUNCTION_INFO_V1(htable_log_moved_key);
 
 /* The name under which statements see the keys that are applied. */
 #define APPLIED_KEYS	"htable_applied_keys"
+
+/* Keys that a round applies if it may leave some.  Each round reads the whole log, so a long log gets larger rounds. */
+#define MIN_KEYS_PER_ROUND			100000
+#define KEYS_PER_ROUND_AND_BLOCK	10
+#define KEYS_PER_BATCH				1000
+
+/* Such a round also ends at this size of its changes.  They must fit several times into temp_file_limit. */
+#define MAX_BYTES_PER_ROUND			(256 * 1024 * 1024)
+#define TEMPORARY_COPIES_OF_ROUND	4
 
 /* ---- the trigger ---- */
 
@@ -180,31 +191,44 @@ add_key(EphemeralNamedRelation keys, Relation log, HeapTuple tuple)
 	keys->md.enrtuples++;
 }
 
-/* Moves up to `limit` keys from the log into `keys`, and returns the number that the log had. */
-static int64
-take_keys(Oid relid, Snapshot snapshot, int64 limit, EphemeralNamedRelation keys)
+static TableScanDesc
+begin_scan_of_log(Oid log, LOCKMODE mode, Snapshot snapshot)
 {
-	Relation	log = table_open(relid, limit > 0 ? RowExclusiveLock : NoLock);
-	TableScanDesc scan = table_beginscan_strat(log, snapshot, 0, NULL, true, false);
+	return table_beginscan_strat(table_open(log, mode), snapshot, 0, NULL, true, false);
+}
+
+/* Returns the number of keys that the scan had yet to read. */
+static int64
+finish_scan_of_log(TableScanDesc scan, bool is_at_end)
+{
+	Relation	log = scan->rs_rd;
+	int64		n = 0;
+
+	while (!is_at_end && heap_getnext(scan, ForwardScanDirection) != NULL)
+		n++;
+	table_endscan(scan);
+	table_close(log, NoLock);
+	return n;
+}
+
+/* Moves the next keys from the log into `keys`, and returns their number.  That is below `limit` at the log's end. */
+static int64
+take_keys(TableScanDesc scan, int64 limit, EphemeralNamedRelation keys)
+{
 	MemoryContext row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw logged key",
 													  ALLOCSET_SMALL_SIZES);
 	int64		n = 0;
 	HeapTuple	tuple;
 
-	while ((tuple = heap_getnext(scan, ForwardScanDirection)) != NULL)
+	for (; n < limit && (tuple = heap_getnext(scan, ForwardScanDirection)) != NULL; n++)
 	{
-		MemoryContext caller;
+		MemoryContext caller = MemoryContextSwitchTo(row_context);
 
-		if (n++ >= limit)
-			continue;
-		caller = MemoryContextSwitchTo(row_context);
-		add_key(keys, log, tuple);
-		simple_heap_delete(log, &tuple->t_self);
+		add_key(keys, scan->rs_rd, tuple);
+		simple_heap_delete(scan->rs_rd, &tuple->t_self);
 		MemoryContextReset(MemoryContextSwitchTo(caller));
 	}
 	MemoryContextDelete(row_context);
-	table_endscan(scan);
-	table_close(log, NoLock);
 	return n;
 }
 
@@ -212,7 +236,7 @@ take_keys(Oid relid, Snapshot snapshot, int64 limit, EphemeralNamedRelation keys
 int64
 htable_move_count_keys(Oid log)
 {
-	return take_keys(log, SnapshotSelf, 0, NULL);
+	return finish_scan_of_log(begin_scan_of_log(log, NoLock, SnapshotSelf), false);
 }
 
 /* Returns an empty relation with the key columns, and adds their names to `end`. */
@@ -270,19 +294,54 @@ replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const Hta
 	AtEOXact_GUC(false, level);
 }
 
-int64
-htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, int64 limit)
+/* Applies up to `limit` keys of the scan, and returns their number. */
+static int64
+apply_keys(const HtableTableMove *move, Oid copy, TableScanDesc scan, int64 limit)
 {
 	HtableKeyEnd key = {move->relid};
 	EphemeralNamedRelation keys = make_key_relation(move, &key);
-	int64		n = take_keys(htable_move_log_of(move->relid), snapshot, limit, keys);
+	int64		n = take_keys(scan, limit, keys);
 
 	if (n > 0)
 	{
 		SPI_register_relation(keys);
-		replace_rows(move, copy, snapshot, &key);
+		replace_rows(move, copy, scan->rs_snapshot, &key);
 		SPI_unregister_relation(APPLIED_KEYS);
 	}
 	tuplestore_end(keys->reldata);
 	return n;
+}
+
+int64
+htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot)
+{
+	TableScanDesc scan = begin_scan_of_log(htable_move_log_of(move->relid), RowExclusiveLock, snapshot);
+	int64		n = apply_keys(move, copy, scan, PG_INT64_MAX);
+
+	return n + finish_scan_of_log(scan, true);
+}
+
+/* The keys are applied in batches, since only their rows show how large the transaction gets. */
+int64
+htable_move_apply_part_of_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, bool *leaves_keys)
+{
+	Oid			log = htable_move_log_of(move->relid);
+	int64		max_keys = Max(MIN_KEYS_PER_ROUND, (int64) htable_move_blocks_of(log) * KEYS_PER_ROUND_AND_BLOCK);
+	int64		max_bytes = temp_file_limit < 0 ? MAX_BYTES_PER_ROUND :
+		Min(MAX_BYTES_PER_ROUND, temp_file_limit * INT64CONST(1024) / TEMPORARY_COPIES_OF_ROUND);
+	TableScanDesc scan = begin_scan_of_log(log, RowExclusiveLock, snapshot);
+	int64		applied = 0;
+	int64		left;
+	bool		is_at_end;
+
+	do
+	{
+		int64		n = apply_keys(move, copy, scan, KEYS_PER_BATCH);
+
+		applied += n;
+		is_at_end = n < KEYS_PER_BATCH;
+	} while (!is_at_end && applied < max_keys && htable_pending_bytes(&(Size) {0}) < max_bytes);
+	left = finish_scan_of_log(scan, is_at_end);
+	*leaves_keys = left > 0;
+	return applied + left;
 }

@@ -186,6 +186,17 @@ collect_obstacles_from_queries(HtableTableMove *move, const char *const *queries
 		collect_obstacles_from_query(move, queries[i]);
 }
 
+/* The suggested statements would also end the publication of the other partitions, and subscribers notice no gap. */
+static void
+caution_about_published_ancestors(HtableTableMove *move)
+{
+	if (get_rel_relispartition(move->relid) &&
+		htable_move_run_sql(move, SQL_WITH_PARTITIONED_ANCESTORS "SELECT 1 FROM pg_publication p, "
+							"pg_get_publication_tables(pubname::text) t WHERE t.relid IN (TABLE whole) LIMIT 1") != NIL)
+		move->caution = "Subscribers never get the changes that are made while a publication omits a table, so remove "
+			"its parent only within the transaction of htable_move(). ";
+}
+
 /* ---- indexes ---- */
 
 /*
@@ -548,6 +559,7 @@ htable_move_find_obstacles(HtableTableMove *move)
 													"format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
 													"WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
 													"(SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
+	caution_about_published_ancestors(move);
 	find_unowned_parent_indexes(move);
 	find_index_obstacles(move);
 	find_incompatible_stored_queries(move);
@@ -605,6 +617,7 @@ htable_move_raise_if_obstacles(const HtableTableMove *move, const char *message)
 			 errmsg_internal("%s", message),
 			 errdetail_internal("%s", detail.data),
 			 script.len > 0 ?
-			 errhint("%s%sIf you can do without what they remove, run these statements first:%s",
-					 move->consent != NULL ? move->consent : "", move->consent != NULL ? "\n" : "", script.data) : 0));
+			 errhint("%s%s%sIf you can do without what they remove, run these statements first:%s",
+					 move->consent != NULL ? move->consent : "", move->consent != NULL ? "\n" : "",
+					 move->caution != NULL ? move->caution : "", script.data) : 0));
 }

@@ -255,9 +255,7 @@ ArrayType *
 htable_move_choose_split_keys(const HtableTableMove *move, Oid load_table)
 {
 	int			regions = htable_regions_for_new_table(htable_move_local_bytes(move, false));
-	const char *sample = !move->is_concurrent ? "" :
-		psprintf("TABLESAMPLE SYSTEM (least(100, 100.0 * %d * %d / (pg_relation_size(%u) + 1)))",
-				 regions * SAMPLED_BLOCKS_PER_REGION, BLCKSZ, move->relid);
+	const char *sample = move->is_concurrent ? htable_move_sample_sql(move, regions * SAMPLED_BLOCKS_PER_REGION) : "";
 	char	   *query = psprintf("SELECT %s FROM ONLY %s %s", htable_move_column_names(move->relid, move->key),
 								 move->qualified, sample);
 	Datum		keys;
@@ -454,7 +452,7 @@ htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *k
 	check_relkind_is_movable(move);
 	check_server_usage_privilege(move, server_name);
 	move->serverid = get_foreign_server_oid(server_name, false);
-	htable_migrate_lock_type(get_rel_type_id(move->relid));
+	htable_migrate_lock_column_types(move->relid);
 	choose_row_key_columns(move, key);
 	waive_budget();
 }

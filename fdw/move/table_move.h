@@ -44,6 +44,7 @@ typedef struct HtableTableMove
 	Oid			key_index;		/* The unique index that the row key replaces, with its constraint; or InvalidOid. */
 	Oid			serverid;
 	char	   *consent;		/* A hint on how to keep the refused indexes as definitions, or NULL. */
+	const char *caution;		/* What to know before running the remedies, or NULL. */
 	bool		drops_indexes;
 	bool		packs;			/* The server has move_layout "packed". */
 	bool		is_concurrent;	/* This is one step of htable_move_concurrently. */
@@ -254,6 +255,19 @@ extern void htable_move_trust_statistics_of_range(const HtableTableMove *move);
 extern void htable_move_forbid_stale_plans(Oid relid);
 extern void htable_move_reject_stale_plan(const PlannedStmt *plan);
 extern void htable_move_forget_moved_tables(void);
+
+/* ---- move_samples.c ---- */
+
+extern BlockNumber htable_move_blocks_of(Oid relid);
+
+/* Returns a TABLESAMPLE clause for about this many blocks of the local table. */
+extern char *htable_move_sample_sql(const HtableTableMove *move, int blocks);
+
+/* Sets widths[attnum - 1] to the average size of a column's values in HBase, or to 0 if the local size is the same. */
+extern void htable_move_measure_widths(const HtableTableMove *move, int32 *widths);
+
+/* Stores those widths in the table's statistics. */
+extern void htable_move_store_widths(const HtableTableMove *move, const int32 *widths);
 
 /* ---- move_layout.c ---- */
 

@@ -6,7 +6,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableConcurrentMove qw(await_switch differences hbase_tables result_of);
+use HTableConcurrentMove qw(await_switch differences hbase_tables result_of stop_before_switch);
 use HTableMove qw(value);
 use HTableTest qw(wait_for);
 use HTableUtils qw(state_of);
@@ -70,6 +70,28 @@ CREATE EVENT TRIGGER stall ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUT
 SQL
 wait_for(60, sub { value($db, 'SELECT is_called FROM attempts') });
 is(state_of($db, q{SET lock_timeout = '20s'; TABLE up}) . result_of($mover), 'done', 'a slow switch is tried again');
+
+start_over();
+$mover->do(q{SET lock_timeout = '50ms'});
+await_switch($db, $mover, 't', $call);
+$db->do('SELECT pg_sleep(1); ALTER TABLE t ADD CHECK (n >= 0); SELECT pg_sleep(1); COMMIT');
+is(result_of($mover) . value($mover, 'SHOW lock_timeout'), 'done50ms', 'lock_timeout does not end a move that waits');
+
+# The trigger keeps a step from ending.
+start_over();
+stop_before_switch($db, $mover, 't', $call);
+$db->do(<<"SQL");
+CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN NULL; END';
+CREATE TRIGGER pause AFTER DELETE ON @{[ value($db, 'SELECT ftrelid::regclass FROM pg_foreign_table') ]}
+	EXECUTE FUNCTION pause();
+UPDATE t SET n = 1; SELECT pg_advisory_lock(1)
+SQL
+$mover->do($call, { pg_async => PG_ASYNC });
+wait_for(60, sub { value($db, "SELECT pg_backend_pid() = ANY (pg_blocking_pids($mover->{pg_pid}))") });
+is(state_of($db, q{SET LOCAL lock_timeout = '5s'; ALTER TABLE t ADD FOREIGN KEY (up) REFERENCES up}), '',
+	'ALTER TABLE does not wait for a step while it holds up writers');
+$db->do('SELECT pg_advisory_unlock(1)');
+is(result_of($mover), 'done', '... and the move goes on');
 
 start_over();
 done_testing();

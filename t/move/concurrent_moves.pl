@@ -77,6 +77,14 @@ is(value($db, q{SELECT reltuples FROM pg_class WHERE oid = 't'::regclass}), 99, 
 is(value($db, q{SELECT relpages > 0 AND EXISTS (SELECT FROM pg_statistic WHERE starelid = oid) FROM pg_class}
 	. q{ WHERE oid = 't'::regclass}), 1, '... with its size in HBase and the statistics of its columns');
 
+start_over('CREATE TABLE t (id int PRIMARY KEY, packed text, outside text, small text);'
+	. ' ALTER TABLE t ALTER outside SET STORAGE external;'
+	. q{ INSERT INTO t SELECT g, repeat('p', 5000), CASE WHEN g > 9 THEN repeat('o', 9000) END, 's'}
+	. ' FROM generate_series(1, 20) g');
+$db->do($call);
+my $widths = q{SELECT array_agg(avg_width ORDER BY attname)::text FROM pg_stats WHERE tablename = 't'};
+is(value($db, $widths), value($db, "ANALYZE t; $widths"), '... in which large values have their full width');
+
 # ---- refusals ----
 
 is(state_of($db, $call), '42809', 'a moved table is not moved again');
@@ -148,6 +156,13 @@ is_equal_after(q{UPDATE t SET f = 'bad' WHERE x < 9; DELETE FROM t WHERE x > 290
 
 start_over('CREATE TABLE t (k int[] PRIMARY KEY); INSERT INTO t SELECT ARRAY[g] FROM generate_series(1, 300) g');
 is_equal_after('UPDATE t SET k = k || 0 WHERE k[1] < 9', 'a small table may have any key');
+
+start_over($plain);
+stop_before_switch($db, $mover, 't', $call);
+$db->do(q{INSERT INTO t SELECT g, repeat(md5(g::text), 150) FROM generate_series(1001, 13000) g});
+$mover->do(q{SET temp_file_limit = '40MB'; SET htable_fdw.pending_memory = '1MB'});
+is(state_of($mover, $call) . value($db, 'SELECT count(v) FROM t'), 12300, 'waiting changes may exceed temp_file_limit');
+$mover->do('RESET temp_file_limit; RESET htable_fdw.pending_memory');
 
 start_over($events);
 await_switch($db, $mover, 'p', $call);

@@ -172,6 +172,12 @@ for ([ sprintf($publish, ''), 1 ], [ sprintf($publish, q{, publish = 'insert'}),
 	is(0 + messages_of($db, "BEGIN; SET LOCAL client_min_messages = warning; $_->[0]; ROLLBACK") =~ /subscribers will/,
 		$_->[1], "the warning of a lost replica identity: $_->[0]");
 }
+$db->do('BEGIN; ' . sprintf $publish, '');
+is(state_of($db, move_statement("m$now")), '0A000', 'a published partition is not moved');
+like($db->errstr, qr/HINT: +Subscribers never get/, '... and the hint warns of a gap');
+$db->do('ROLLBACK');
+like(messages_of($db, 'BEGIN; SET LOCAL client_min_messages = warning; ' . sprintf($publish, '')
+	. q{; SELECT htable_move_back('m1'); ROLLBACK}), qr/sends all rows of table "m1"/, 'moving one back warns');
 $db->do('DROP INDEX m1_n_idx');
 $db->do(q{ALTER SERVER hbase OPTIONS (SET quorum '127.0.0.1:1', operation_timeout '1s')});
 is(join("\n", grep { state_of($db, $_) } @local), '', 'they work while HBase cannot be reached');

@@ -46,7 +46,7 @@ my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => [
 	pushdown => ['sale'], tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member'], 'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
-	moving => [qw(orders shipment iot:sample event_2025_12 event_2026_12)],
+	moves => ['event_2026_12'], moving => [qw(orders shipment iot:sample event_2025_12 event_2026_12)],
 	transactions => ['account'], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
@@ -54,6 +54,8 @@ my %ADAPT = (
 	clients => sub { s/'with_htable'/'app'/ },
 	# The sandbox's HBase keeps its files locally.
 	loading => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
+	# The publication's DDL warns that the moved partition is not published.
+	moves => sub { s/^BEGIN;\K/ SET LOCAL client_min_messages = error;/ },
 	# sql/fixtures/import_phoenix.cells has the catalog and the rows that Phoenix has written.
 	phoenix => sub { s/FOREIGN SCHEMA \Kshop/regress/ },
 	# This HBase has no Kerberos; t/secure/ logs in with these options.
