@@ -520,7 +520,10 @@ declaration_of_copy(const MoveCall *call)
 		htable_move_table_options(call->move, call->table_name, htable_move_table_settings_as_json(call->move)),
 		palloc0_array(List *, RelationGetNumberOfAttributes(rel)), RelationGetNumberOfAttributes(rel)
 	};
+	const char *element_widths = htable_migrate_get_option(call->state.copy, 0, "element_widths");
 
+	if (element_widths != NULL)
+		declaration.options = htable_move_append_option(declaration.options, "element_widths", element_widths);
 	for (int i = 0; i < declaration.natts; i++)
 		declaration.column_options[i] = GetForeignColumnOptions(call->state.copy, i + 1);
 	table_close(rel, NoLock);

@@ -60,6 +60,7 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 	List	   *attnums = list_difference_int(htable_move_stored_columns(move->relid), move->key);
 	int			element = 1;
 	int			position = 1;
+	char	   *widths = NULL;
 	ListCell   *lc;
 
 	attnums = list_difference_int(attnums, find_large_columns(move, attnums));
@@ -75,9 +76,13 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 			*options = htable_move_append_option(NIL, "encoding", htable_encoding_name(HTABLE_ENCODING_POSTGRES));
 			*options = htable_move_append_option(*options, "column", marker);
 			*options = htable_move_append_option(*options, "element", psprintf("%d", element++));
-			if (width > 0)
-				*options = htable_move_append_option(*options, "position", psprintf("%d", position));
+			if (width == 0)
+				continue;
+			*options = htable_move_append_option(*options, "position", psprintf("%d", position));
 			position += width;
+			widths = widths == NULL ? psprintf("%d", width) : psprintf("%s,%d", widths, width);
 		}
 	}
+	if (widths != NULL)
+		declaration->options = htable_move_append_option(declaration->options, "element_widths", widths);
 }

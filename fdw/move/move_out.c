@@ -236,9 +236,9 @@ htable_move_declare(HtableTableMove *move, HtableConnection *connection, const c
 
 	move->packs = htable_session_options(connection)->move_layout == HTABLE_LAYOUT_PACKED;
 	set_foreign_column_options(move, &declaration);
+	declaration.options = htable_move_table_options(move, table_name, definition);
 	if (move->packs)
 		htable_move_pack_columns(move, &declaration, row_marker(move));
-	declaration.options = htable_move_table_options(move, table_name, definition);
 	return declaration;
 }
 

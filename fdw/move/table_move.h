@@ -273,7 +273,10 @@ extern void htable_move_store_widths(const HtableTableMove *move, const int32 *w
 
 extern List *htable_move_append_option(List *options, char *name, const char *value);
 
-/* Replaces the options of the columns that go into the packed cell `marker`, which is given as "family:qualifier". */
+/*
+ * Replaces the options of the columns that go into the packed cell `marker`, which is given as "family:qualifier", and
+ * adds their widths to the table's options.
+ */
 extern void htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *declaration,
 									 const char *marker);
 

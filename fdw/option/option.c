@@ -475,6 +475,10 @@ static const HtableOption rows[] = {
 		"Whether queries may rely on every row having the row_marker, and so read less. auto relies on it in moved "
 		"tables, in Phoenix's tables with numbered columns, and with row_ttl unless the marker is _0.",
 	.choices = trust_choices},
+	{ForeignTableRelationId, "element_widths", HTABLE_OPTION_STRING, NULL, IN_TABLE(element_widths),
+		"The bytes of the first elements of a packed row_marker, as a list such as 4,8. Written rows keep room for "
+		"those that no column declares. A move sets it.",
+	.check = htable_check_widths},
 	{ForeignTableRelationId, "row_ttl", HTABLE_OPTION_SECONDS, NULL, IN_TABLE(row_ttl),
 		"How long a row lives after its row_marker was last written, as in Apache Phoenix. By default only HBase's TTL of cells applies.",
 	.min = 1, .max = PG_INT32_MAX},

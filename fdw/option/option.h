@@ -269,6 +269,7 @@ typedef struct HtableTableOptions
 	int			salt_buckets;	/* 0 means that keys are not salted. */
 	char	   *row_marker;		/* The marker cell, as "family:qualifier". */
 	HtableMarkerTrust trust_row_marker;
+	char	   *element_widths;	/* A list of numbers, or NULL. */
 	bool		phoenix_imported;
 	int			row_ttl;		/* Lifetime of a row in seconds; 0 means no limit. */
 	char	   *indexes;		/* A list of identifiers, or NULL. */

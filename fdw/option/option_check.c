@@ -6,6 +6,7 @@
 
 #include <arpa/inet.h>
 
+#include "access/htup_details.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/varlena.h"
@@ -390,6 +391,25 @@ htable_check_indexes(const char *value, const char **must)
 {
 	*must = "a list of foreign table names separated by commas";
 	return htable_option_key_names(value) == NIL ? "Write the names as in SQL, without their schema." : NULL;
+}
+
+const char *
+htable_check_widths(const char *value, const char **must)
+{
+	List	   *entries = htable_option_entries(value);
+	ListCell   *lc;
+
+	*must = "a list of widths from 1 to 99";
+	if (list_length(entries) > MaxHeapAttributeNumber)
+		return "It has more entries than a table can have columns.";
+	foreach(lc, entries)
+	{
+		const char *entry = lfirst(lc);
+
+		if (strlen(entry) > 2 || entry[strspn(entry, "0123456789")] != '\0' || atoi(entry) == 0)
+			return psprintf("\"%s\" is no such width.", entry);
+	}
+	return NULL;
 }
 
 const char *

@@ -81,6 +81,7 @@ extern const char *htable_check_entries(const char *value, const char **must);
 extern const char *htable_check_key(const char *value, const char **must);
 extern const char *htable_check_indexes(const char *value, const char **must);
 extern const char *htable_check_index_definitions(const char *value, const char **must);
+extern const char *htable_check_widths(const char *value, const char **must);
 extern const char *htable_check_row_marker(const char *value, const char **must);
 extern const char *htable_check_as_of(const char *value, const char **must);
 extern const char *htable_check_column(const char *value, const char **must);

@@ -220,6 +220,8 @@ htable_option_check_together(Oid context, List *given)
 	}
 	else if (htable_option_given(given, "row_marker") && table.shape == HTABLE_SHAPE_CELLS)
 		reason = "\"row_marker\" has no meaning with \"shape\" \"cells\"";
+	else if (table.element_widths != NULL && table.row_marker == NULL)
+		reason = "\"element_widths\" needs \"row_marker\"";
 	else if (table.extra_families != NULL && table.shape == HTABLE_SHAPE_CELLS)
 		reason = "\"extra_families\" has no meaning with \"shape\" \"cells\"";
 	else if (htable_option_given(given, "row_ttl") && table.shape != HTABLE_SHAPE_ROW)

@@ -4,7 +4,8 @@
  *
  * Each such column is an element of its cell, in the format of rc_phoenix_row.  An element of a fixed width may also
  * have a position, a byte offset that is the same in every row.  The writer pads for absent elements to keep it, and
- * region servers compare the bytes there.
+ * region servers compare the bytes there.  It also pads for dropped columns, whose widths are in a table option, since
+ * an earlier declaration may return: by a ROLLBACK in mode "through", or from a dump.
  */
 #include "table.h"
 
@@ -24,12 +25,18 @@ compare_elements(const ListCell *a, const ListCell *b)
 	return ((const HtableColumn *) lfirst(a))->element - ((const HtableColumn *) lfirst(b))->element;
 }
 
+static bool
+is_in_marker(const HtableMapping *mapping, const HtableColumn *column)
+{
+	return htable_cell_is_marker(mapping, &(rc_cell) {.family = column->family,.qualifier = column->qualifier});
+}
+
 List *
 htable_positioned_columns(const HtableMapping *mapping, const HtableColumn *element)
 {
-	List	   *columns = NIL;
+	List	   *columns = is_in_marker(mapping, element) ? list_copy(mapping->dropped_elements) : NIL;
 
-	Assert(element->packed_with > 0);
+	Assert(element->element > 0);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
@@ -41,7 +48,7 @@ htable_positioned_columns(const HtableMapping *mapping, const HtableColumn *elem
 	return columns;
 }
 
-/* Undeclared elements, such as those of dropped columns, may leave a gap before a position. */
+/* Undeclared elements may leave a gap before a position. */
 static void
 check_positions(const HtableMapping *mapping, const List *columns)
 {
@@ -72,6 +79,40 @@ check_positions(const HtableMapping *mapping, const List *columns)
 	}
 }
 
+static void
+add_dropped_elements(HtableMapping *mapping)
+{
+	Bitmapset  *declared = NULL;
+	int			position = 1;
+	ListCell   *lc;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && mapping->columns[i]->element > 0 &&
+			is_in_marker(mapping, mapping->columns[i]))
+			declared = bms_add_member(declared, mapping->columns[i]->element);
+	}
+	foreach(lc, htable_option_entries(mapping->options->element_widths))
+	{
+		int			element = foreach_current_index(lc) + 1;
+		int			width = atoi(lfirst(lc));
+
+		if (!bms_is_member(element, declared))
+		{
+			HtableColumn *column = palloc_object(HtableColumn);
+
+			*column = (HtableColumn) {
+				.name = psprintf("(dropped element %d)", element),.kind = HTABLE_COLUMN_CELL,
+				.family = mapping->marker_family,.qualifier = mapping->marker_qualifier,
+				.element = element,.position = position,.codec = palloc_object(HtableCodec)
+			};
+			*column->codec = (HtableCodec) {.encoding = HTABLE_ENCODING_POSTGRES,.width = width};
+			mapping->dropped_elements = lappend(mapping->dropped_elements, column);
+		}
+		position += width;
+	}
+}
+
 void
 htable_complete_packed_cells(HtableMapping *mapping)
 {
@@ -98,6 +139,7 @@ htable_complete_packed_cells(HtableMapping *mapping)
 	}
 	foreach(lc, firsts)
 		check_positions(mapping, htable_positioned_columns(mapping, lfirst(lc)));
+	add_dropped_elements(mapping);
 }
 
 const Bitmapset *

@@ -119,6 +119,7 @@ typedef struct HtableMapping
 	int			nfamilies;
 	bool		has_missing;	/* A column has the option `missing`. */
 	bool		is_packed;		/* A column is an element in another encoding than Phoenix's. */
+	List	   *dropped_elements;	/* HtableColumns with the positions of the marker's undeclared elements. */
 	bool		has_marker;		/* The table has the option row_marker. */
 	rc_bytes	marker_family;
 	rc_bytes	marker_qualifier;
@@ -248,7 +249,10 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 
 /* ---- packed_cell.c: cells that hold several columns ---- */
 
-/* Sets packed_with and is_packed.  Raises 22023 if the options "position" contradict the columns' widths. */
+/*
+ * Sets packed_with, is_packed and dropped_elements.  Raises 22023 if the options "position" contradict the columns'
+ * widths.
+ */
 extern void htable_complete_packed_cells(HtableMapping *mapping);
 
 /* Is the column an element of a packed table?  Phoenix's immutable tables have other rules for upserts. */
@@ -268,7 +272,7 @@ htable_column_repeats_cell(const HtableColumn *column)
 /* Returns these columns, and all that share a packed cell with one of them.  The result may be `attnos` itself. */
 extern const Bitmapset *htable_with_columns_of_same_cells(const HtableMapping *mapping, const Bitmapset *attnos);
 
-/* Returns the columns with a position in the cell of this element, in the order of their elements. */
+/* Returns the columns with a position in the cell of this element, including dropped ones, in the cell's order. */
 extern List *htable_positioned_columns(const HtableMapping *mapping, const HtableColumn *element);
 
 /* Returns the type's width in encoding "postgres" if its columns can have a position, and otherwise 0. */

@@ -39,6 +39,7 @@ struct HtableEncoder
 	bool		writes_timestamp;
 	bool		writes_ttl;
 	bool		adds_marker;	/* no column shows it */
+	rc_bytes	marker_value;
 	bool		may_collide;	/* two columns may be the same cell */
 };
 
@@ -228,6 +229,7 @@ may_collide_with_packed_cell(const HtableEncoder *encoder)
 HtableEncoder *
 htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared)
 {
+	static const char plain_marker = HTABLE_MARKER_VALUE;
 	HtableEncoder *encoder = palloc0(sizeof(HtableEncoder));
 	rc_cell		marker = {.family = mapping->marker_family,.qualifier = mapping->marker_qualifier};
 
@@ -239,6 +241,8 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 	encoder->clears_map = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->overwrites = cleared != NULL;
 	encoder->adds_marker = mapping->has_marker && !htable_cell_is_declared(mapping, &marker);
+	encoder->marker_value = encoder->adds_marker && mapping->dropped_elements != NIL ?
+		htable_packed_cell_of_dropped_elements(mapping) : htable_bytes_view(&plain_marker, 1);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
@@ -430,10 +434,8 @@ add_marker(const HtableEncoder *encoder, HtableRows *rows)
 {
 	rc_cell    *cell = add_cell(rows, encoder->mapping->marker_family,
 								encoder->mapping->marker_qualifier);
-	int			begin = rows->bytes.len;
 
-	appendStringInfoChar(&rows->bytes, HTABLE_MARKER_VALUE);
-	cell->value = offset_view(rows, begin);
+	cell->value = append_bytes(rows, encoder->marker_value);
 }
 
 /* NULL is an absent cell, which has a value in this column. */

@@ -143,6 +143,9 @@ extern void htable_packed_cell_add(const HtableMapping *mapping, List **cells, H
 extern rc_bytes htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *cell,
 										  TupleTableSlot *slot, const HtableStoredRow *stored);
 
+/* Returns the marker's value if all of its elements are dropped. */
+extern rc_bytes htable_packed_cell_of_dropped_elements(const HtableMapping *mapping);
+
 /* Returns the cell of an upsert with the stored values of row->kept_elements, and of undeclared elements. */
 extern rc_bytes htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *first,
 											const HtableRow *row, rc_bytes proposed, const rc_cell *stored);

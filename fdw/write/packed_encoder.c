@@ -173,6 +173,15 @@ htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *
 }
 
 rc_bytes
+htable_packed_cell_of_dropped_elements(const HtableMapping *mapping)
+{
+	HtablePackedCell cell = {.positioned = mapping->dropped_elements};
+	int			n = ((HtableColumn *) llast(cell.positioned))->element;
+
+	return join_elements(mapping, &cell, NULL, n, palloc0_array(rc_bytes, n));
+}
+
+rc_bytes
 htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *first, const HtableRow *row,
 							rc_bytes proposed, const rc_cell *stored)
 {
@@ -250,9 +259,11 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 	else if (!ConditionalLockRelationOid(relid, AccessShareLock))
 		return;
 	packed = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	for (int i = 0; packed != NULL && packed->options->exclusive && i < packed->natts; i++)
+	for (int i = 0; packed != NULL && packed->options->exclusive &&
+		 i < packed->natts + list_length(packed->dropped_elements); i++)
 	{
-		const HtableColumn *column = packed->columns[i];
+		const HtableColumn *column = i < packed->natts ? packed->columns[i] :
+			list_nth(packed->dropped_elements, i - packed->natts);
 
 		if (column == NULL || !htable_column_is_packed(column) || !overwrites_element(writer, operation, column))
 			continue;

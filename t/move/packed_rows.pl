@@ -88,6 +88,24 @@ is(tried(sprintf $second, q{m jsonb OPTIONS (column 'd:')}, q{INSERT INTO second
 is(tried(sprintf $second, q{title text OPTIONS (column '_', element '3')},
 	q{UPDATE second SET title = 't'; DELETE FROM second WHERE id > 1; TABLE book}), '1,t,NULL,1.50',
 	'... but it can update an element, and delete rows');
+is(tried(sprintf $second, q{year bigint OPTIONS (column '_', element '1', position '1')},
+	'UPDATE second SET year = NULL'), 'SQLSTATE 0A000', '... unless it misdeclares a dropped one');
+
+$db->do('CREATE TABLE four (id int PRIMARY KEY, a int, b smallint, c bigint, d boolean)');
+move('four');
+my $id = 0;
+for my $dropped (qw(d a,b a,b,c,d))
+{
+	$id++;
+	$db->do(q{BEGIN; SET LOCAL client_min_messages = error; SET LOCAL htable_fdw.write_mode = through; ALTER TABLE four}
+		. $dropped =~ s/(\w)/ DROP $1/gr . "; INSERT INTO four VALUES ($id); ROLLBACK");
+	is(outcome($db, "SELECT * FROM four WHERE id >= $id AND b IS NULL AND d IS NULL"), "$id,NULL,NULL,NULL,NULL",
+		"an earlier declaration finds a row that was written without $dropped");
+}
+$db->do('UPDATE four SET a = id, d = true');
+is(outcome($db, 'SELECT sum(a) FROM four WHERE d'), 6, '... and changes it');
+is(tried("ALTER FOREIGN TABLE four OPTIONS ($_)"), 'SQLSTATE 22023', "invalid widths are refused: $_")
+	for q{SET element_widths '4,0'}, q{SET element_widths '4,x'}, 'DROP row_marker';
 my $add = q{ALTER TABLE book ADD late int OPTIONS (column '_', element '5'%s); SELECT count(late) FROM book};
 is(tried(sprintf $add, ''), 0, 'an element can be added');
 is(tried(sprintf $add, q{, position '40'}), 'SQLSTATE 22P03', '... but no position that stored rows lack');
