@@ -428,8 +428,9 @@ catch_up(MoveCall *call)
 		int64		quick_until = htable_instant_now() + QUICK_ROUND_MS;
 
 		run_step(call, apply_round);
-		if (call->keys < FEW_KEYS || (call->keys >= before && !call->leaves_keys &&
-									  (call->keys < SMALL_ROUND_KEYS || htable_instant_now() < quick_until)))
+		if (!call->leaves_keys &&
+			(call->keys < FEW_KEYS ||
+			 (call->keys >= before && (call->keys < SMALL_ROUND_KEYS || htable_instant_now() < quick_until))))
 			break;
 		if (call->keys >= before && ++rounds_without_gain == MAX_ROUNDS_WITHOUT_GAIN)
 			ereport(ERROR,

@@ -52,6 +52,12 @@ htable_move_commit(void)
 	SetConfigOption("transaction_isolation", "read committed", PGC_USERSET, PGC_S_OVERRIDE);
 }
 
+void
+htable_move_waive_lock_timeout(void)
+{
+	htable_override_setting("lock_timeout", "0");
+}
+
 Oid
 htable_move_begin_procedure(FunctionCallInfo fcinfo, const char *name)
 {
@@ -69,6 +75,7 @@ htable_move_begin_procedure(FunctionCallInfo fcinfo, const char *name)
 	(void) htable_check_caller_owns_table(relid);
 	SPI_connect_ext(SPI_OPT_NONATOMIC);
 	htable_move_commit();
+	htable_move_waive_lock_timeout();
 	if (LockAcquire(&tag, ExclusiveLock, true, true) != LOCKACQUIRE_OK)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
@@ -84,12 +91,6 @@ htable_move_end_procedure(Oid relid)
 
 	(void) LockRelease(&tag, ExclusiveLock, true);
 	SPI_finish();
-}
-
-void
-htable_move_waive_lock_timeout(void)
-{
-	htable_override_setting("lock_timeout", "0");
 }
 
 /* ---- tables ---- */

@@ -45,11 +45,11 @@ PG_FUNCTION_INFO_V1(htable_log_moved_key);
 /* Keys that a round applies if it may leave some.  Each round reads the whole log, so a long log gets larger rounds. */
 #define MIN_KEYS_PER_ROUND			100000
 #define KEYS_PER_ROUND_AND_BLOCK	10
-#define KEYS_PER_BATCH				1000
 
-/* Such a round also ends at this size of its changes.  They must fit several times into temp_file_limit. */
-#define MAX_BYTES_PER_ROUND			(256 * 1024 * 1024)
+/* A round's changes must fit this often into temp_file_limit.  They are then applied in batches that grow. */
 #define TEMPORARY_COPIES_OF_ROUND	4
+#define KEYS_OF_FIRST_BATCH			8
+#define GROWTH_OF_BATCHES			3
 
 /* ---- the trigger ---- */
 
@@ -321,26 +321,43 @@ htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot)
 	return n + finish_scan_of_log(scan, true);
 }
 
-/* The keys are applied in batches, since only their rows show how large the transaction gets. */
+/*
+ * Returns how many more keys fit into temp_file_limit.  Only the applied rows show how wide they are, so batches begin
+ * small.  They must be few, since each writes a busy row again, and may scan the copy.
+ */
+static int64
+keys_of_next_batch(int64 applied)
+{
+	int64		bytes = htable_pending_bytes(&(Size) {0});
+	int64		room = temp_file_limit * INT64CONST(1024) / TEMPORARY_COPIES_OF_ROUND - bytes;
+
+	if (temp_file_limit < 0)
+		return PG_INT64_MAX;
+	return applied == 0 ? KEYS_OF_FIRST_BATCH : Min(applied * GROWTH_OF_BATCHES, room / (bytes / applied + 1));
+}
+
 int64
 htable_move_apply_part_of_log(const HtableTableMove *move, Oid copy, Snapshot snapshot, bool *leaves_keys)
 {
 	Oid			log = htable_move_log_of(move->relid);
 	int64		max_keys = Max(MIN_KEYS_PER_ROUND, (int64) htable_move_blocks_of(log) * KEYS_PER_ROUND_AND_BLOCK);
-	int64		max_bytes = temp_file_limit < 0 ? MAX_BYTES_PER_ROUND :
-		Min(MAX_BYTES_PER_ROUND, temp_file_limit * INT64CONST(1024) / TEMPORARY_COPIES_OF_ROUND);
 	TableScanDesc scan = begin_scan_of_log(log, RowExclusiveLock, snapshot);
+	bool		is_at_end = false;
 	int64		applied = 0;
 	int64		left;
-	bool		is_at_end;
 
-	do
+	while (!is_at_end)
 	{
-		int64		n = apply_keys(move, copy, scan, KEYS_PER_BATCH);
+		int64		fitting = keys_of_next_batch(applied);
+		int64		wanted = Min(fitting, max_keys - applied);
+		int64		n;
 
+		if (wanted <= 0)
+			break;
+		n = apply_keys(move, copy, scan, wanted);
 		applied += n;
-		is_at_end = n < KEYS_PER_BATCH;
-	} while (!is_at_end && applied < max_keys && htable_pending_bytes(&(Size) {0}) < max_bytes);
+		is_at_end = n < wanted;
+	}
 	left = finish_scan_of_log(scan, is_at_end);
 	*leaves_keys = left > 0;
 	return applied + left;

@@ -186,15 +186,15 @@ collect_obstacles_from_queries(HtableTableMove *move, const char *const *queries
 		collect_obstacles_from_query(move, queries[i]);
 }
 
-/* The suggested statements would also end the publication of the other partitions, and subscribers notice no gap. */
+/* Unless a publication names the table itself, the remedy also removes others, and subscribers notice no gap. */
 static void
-caution_about_published_ancestors(HtableTableMove *move)
+caution_about_publications(HtableTableMove *move)
 {
-	if (get_rel_relispartition(move->relid) &&
-		htable_move_run_sql(move, SQL_WITH_PARTITIONED_ANCESTORS "SELECT 1 FROM pg_publication p, "
-							"pg_get_publication_tables(pubname::text) t WHERE t.relid IN (TABLE whole) LIMIT 1") != NIL)
-		move->caution = "Subscribers never get the changes that are made while a publication omits a table, so remove "
-			"its parent only within the transaction of htable_move(). ";
+	if (htable_move_run_sql(move, SQL_WITH_PARTITIONED_ANCESTORS "SELECT 1 FROM pg_publication p, "
+							"pg_get_publication_tables(pubname::text) t WHERE t.relid IN (TABLE whole) AND "
+							"(p.oid, $1) NOT IN (SELECT prpubid, prrelid FROM pg_publication_rel) LIMIT 1") != NIL)
+		move->caution = "Subscribers never get the changes that are made while a publication omits their table. So "
+			"restore it in the transaction of htable_move(), with its column lists and row filters. ";
 }
 
 /* ---- indexes ---- */
@@ -559,7 +559,7 @@ htable_move_find_obstacles(HtableTableMove *move)
 													"format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
 													"WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
 													"(SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
-	caution_about_published_ancestors(move);
+	caution_about_publications(move);
 	find_unowned_parent_indexes(move);
 	find_index_obstacles(move);
 	find_incompatible_stored_queries(move);

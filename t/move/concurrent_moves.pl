@@ -159,9 +159,9 @@ is_equal_after('UPDATE t SET k = k || 0 WHERE k[1] < 9', 'a small table may have
 
 start_over($plain);
 stop_before_switch($db, $mover, 't', $call);
-$db->do(q{INSERT INTO t SELECT g, repeat(md5(g::text), 150) FROM generate_series(1001, 13000) g});
-$mover->do(q{SET temp_file_limit = '40MB'; SET htable_fdw.pending_memory = '1MB'});
-is(state_of($mover, $call) . value($db, 'SELECT count(v) FROM t'), 12300, 'waiting changes may exceed temp_file_limit');
+$db->do(q{INSERT INTO t SELECT g, repeat(md5(g::text), 1600) FROM generate_series(1001, 1400) g});
+$mover->do(q{SET temp_file_limit = '16MB'; SET htable_fdw.pending_memory = '1MB'});
+is(state_of($mover, $call) . value($db, 'SELECT count(v) FROM t'), 700, 'waiting changes may exceed temp_file_limit');
 $mover->do('RESET temp_file_limit; RESET htable_fdw.pending_memory');
 
 start_over($events);

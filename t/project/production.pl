@@ -123,7 +123,7 @@ step('an upgrade of a packed table', owner => 3000,
 	q{INSERT INTO part SELECT n, 'c' || n, repeat('x', 2000) FROM generate_series(1, 3000) n},
 	q{SELECT ext.htable_move('part', 'hbase')}, 'CREATE UNIQUE INDEX CONCURRENTLY ON part (code)',
 	'ALTER TABLE part ADD stock int DEFAULT 1', 'ALTER TABLE part ALTER code TYPE text', 'SELECT sum(stock) FROM part');
-step('... and an OR of its key and index', reader => '7; 8', 'SET htable_fdw.examined_rows_limit = 500',
+step('... and an OR of its key and index', postgres => '7; 8', 'SET htable_fdw.examined_rows_limit = 500',
 	q{SELECT id FROM part WHERE id = 7 OR code = 'c8' ORDER BY id});
 
 step('a cascade', owner => '1001; 502', 'UPDATE event SET id = 502 WHERE id = 2', 'TABLE remark');
