@@ -60,7 +60,7 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 	List	   *attnums = list_difference_int(htable_move_stored_columns(move->relid), move->key);
 	int			element = 1;
 	int			position = 1;
-	char	   *widths = NULL;
+	const char *widths = "";
 	ListCell   *lc;
 
 	attnums = list_difference_int(attnums, find_large_columns(move, attnums));
@@ -80,9 +80,9 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 				continue;
 			*options = htable_move_append_option(*options, "position", psprintf("%d", position));
 			position += width;
-			widths = widths == NULL ? psprintf("%d", width) : psprintf("%s,%d", widths, width);
+			widths = psprintf("%s%s%d", widths, widths[0] != '\0' ? "," : "", width);
 		}
 	}
-	if (widths != NULL)
+	if (attnums != NIL)
 		declaration->options = htable_move_append_option(declaration->options, "element_widths", widths);
 }

@@ -476,8 +476,8 @@ static const HtableOption rows[] = {
 		"tables, in Phoenix's tables with numbered columns, and with row_ttl unless the marker is _0.",
 	.choices = trust_choices},
 	{ForeignTableRelationId, "element_widths", HTABLE_OPTION_STRING, NULL, IN_TABLE(element_widths),
-		"The bytes of the first elements of a packed row_marker, as a list such as 4,8. Written rows keep room for "
-		"those that no column declares. A move sets it.",
+		"Marks the row_marker as a packed cell, and lists the bytes of its elements of fixed width, such as 4,8. "
+		"Written rows keep room for those that no column declares. A move sets it.",
 	.check = htable_check_widths},
 	{ForeignTableRelationId, "row_ttl", HTABLE_OPTION_SECONDS, NULL, IN_TABLE(row_ttl),
 		"How long a row lives after its row_marker was last written, as in Apache Phoenix. By default only HBase's TTL of cells applies.",

@@ -488,6 +488,9 @@ extern const char *htable_option_from_hive(const char *mapping);
 /* Returns the comma-separated entries of an option as strings that keep their escapes.  The value may be NULL. */
 extern List *htable_option_entries(const char *value);
 
+/* Likewise for element_widths, which has no entry if it is empty. */
+extern List *htable_option_widths(const char *value);
+
 /*
  * Escapes bytes for an option, as the inverse of htable_option_bytes.  `text` is the same bytes in the database's
  * encoding, or NULL.

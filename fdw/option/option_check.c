@@ -393,10 +393,16 @@ htable_check_indexes(const char *value, const char **must)
 	return htable_option_key_names(value) == NIL ? "Write the names as in SQL, without their schema." : NULL;
 }
 
+List *
+htable_option_widths(const char *value)
+{
+	return value != NULL && value[0] != '\0' ? htable_option_entries(value) : NIL;
+}
+
 const char *
 htable_check_widths(const char *value, const char **must)
 {
-	List	   *entries = htable_option_entries(value);
+	List	   *entries = htable_option_widths(value);
 	ListCell   *lc;
 
 	*must = "a list of widths from 1 to 99";

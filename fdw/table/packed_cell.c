@@ -92,7 +92,7 @@ add_dropped_elements(HtableMapping *mapping)
 			is_in_marker(mapping, mapping->columns[i]))
 			declared = bms_add_member(declared, mapping->columns[i]->element);
 	}
-	foreach(lc, htable_option_entries(mapping->options->element_widths))
+	foreach(lc, htable_option_widths(mapping->options->element_widths))
 	{
 		int			element = foreach_current_index(lc) + 1;
 		int			width = atoi(lfirst(lc));

@@ -176,7 +176,7 @@ rc_bytes
 htable_packed_cell_of_dropped_elements(const HtableMapping *mapping)
 {
 	HtablePackedCell cell = {.positioned = mapping->dropped_elements};
-	int			n = ((HtableColumn *) llast(cell.positioned))->element;
+	int			n = Max(list_length(cell.positioned), 1);
 
 	return join_elements(mapping, &cell, NULL, n, palloc0_array(rc_bytes, n));
 }
@@ -210,6 +210,20 @@ htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *fi
 
 /* ---- other foreign tables ---- */
 
+/* A table that declares no element replaces the whole cell, so its dropped elements do not count. */
+static List *
+columns_with_dropped_elements(const HtableMapping *mapping)
+{
+	List	   *columns = NIL;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL)
+			columns = lappend(columns, mapping->columns[i]);
+	}
+	return mapping->is_packed ? list_concat(columns, mapping->dropped_elements) : columns;
+}
+
 /* Could writing this element move that of another table from its position, or change its width? */
 static bool
 may_shift_element(const HtableColumn *written, const HtableColumn *other)
@@ -229,19 +243,21 @@ overwrites_element(const HtableMapping *writer, CmdType operation, const HtableC
 {
 	bool		has_elements = false;
 	bool		has_this_element = false;
+	ListCell   *lc;
 
-	for (int i = 0; i < writer->natts; i++)
+	foreach(lc, columns_with_dropped_elements(writer))
 	{
-		const HtableColumn *column = writer->columns[i];
+		const HtableColumn *column = lfirst(lc);
 
-		if (column == NULL || !rc_bytes_equal(column->family, other->family) ||
+		if (!rc_bytes_equal(column->family, other->family) ||
 			!(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, other->qualifier) :
 			  rc_bytes_equal(column->qualifier, other->qualifier)))
 			continue;
 		if (!htable_column_is_packed(column) || may_shift_element(column, other))
 			return true;
 		has_elements = true;
-		has_this_element |= column->element == other->element;
+		/* Padding for a dropped element, which has no attribute number, would erase a column's value. */
+		has_this_element |= column->element == other->element && (column->attnum != 0 || other->attnum == 0);
 	}
 	return has_elements ? operation == CMD_INSERT && !has_this_element :
 		htable_cell_is_marker(writer, &(rc_cell) {.family = other->family,.qualifier = other->qualifier});
@@ -253,19 +269,18 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 {
 	bool		refuses = has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
 	const HtableMapping *packed;
+	ListCell   *lc;
 
 	if (refuses)
 		LockRelationOid(relid, AccessShareLock);
 	else if (!ConditionalLockRelationOid(relid, AccessShareLock))
 		return;
 	packed = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	for (int i = 0; packed != NULL && packed->options->exclusive &&
-		 i < packed->natts + list_length(packed->dropped_elements); i++)
+	foreach(lc, packed != NULL && packed->options->exclusive ? columns_with_dropped_elements(packed) : NIL)
 	{
-		const HtableColumn *column = i < packed->natts ? packed->columns[i] :
-			list_nth(packed->dropped_elements, i - packed->natts);
+		const HtableColumn *column = lfirst(lc);
 
-		if (column == NULL || !htable_column_is_packed(column) || !overwrites_element(writer, operation, column))
+		if (!htable_column_is_packed(column) || !overwrites_element(writer, operation, column))
 			continue;
 		ereport(refuses ? ERROR : WARNING,
 				(errcode(refuses ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),

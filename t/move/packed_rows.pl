@@ -104,6 +104,15 @@ for my $dropped (qw(d a,b a,b,c,d))
 }
 $db->do('UPDATE four SET a = id, d = true');
 is(outcome($db, 'SELECT sum(a) FROM four WHERE d'), 6, '... and changes it');
+my $with_widths = sprintf $second =~ s/book/four/r =~ s/row_marker/element_widths '4,2,8,1', row_marker/r,
+	q{d boolean OPTIONS (column '_', element '4', position '15')}, 'INSERT INTO second VALUES (9)';
+is(tried("ALTER TABLE four DROP a, DROP b, DROP c; $with_widths"), 1, 'a second table with the widths can insert');
+is(tried($with_widths), 'SQLSTATE 0A000', '... but only if the columns that it lacks are dropped');
+$db->do('CREATE TABLE words (id int PRIMARY KEY, word text)');
+move('words');
+$db->do(q{BEGIN; SET LOCAL client_min_messages = error; SET LOCAL htable_fdw.write_mode = through;}
+	. ' ALTER TABLE words DROP word; INSERT INTO words VALUES (1); ROLLBACK');
+is(outcome($db, 'TABLE words'), '1,NULL', 'a cell without declared elements is still a packed one');
 is(tried("ALTER FOREIGN TABLE four OPTIONS ($_)"), 'SQLSTATE 22023', "invalid widths are refused: $_")
 	for q{SET element_widths '4,0'}, q{SET element_widths '4,x'}, 'DROP row_marker';
 my $add = q{ALTER TABLE book ADD late int OPTIONS (column '_', element '5'%s); SELECT count(late) FROM book};
