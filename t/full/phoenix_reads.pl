@@ -288,9 +288,10 @@ my $bypassed = qr/WARNING: .* contradict index "TAPREAD\.A"/;
 is(messages_of($db, 'ANALYZE far'), '', 'ANALYZE accepts rows that Phoenix has written');
 $t->htool(put('TAPREAD.POSTS', 'p2', 'M', 'AUTHOR', 'bob'));
 like(messages_of($db, 'ANALYZE far'), $bypassed, '... and warns of one that an HBase client has written');
+$db->do(q{ALTER FOREIGN TABLE far OPTIONS (trust_row_marker 'on')});
 like(messages_of($db, 'ANALYZE far'), qr/write the cell .* Then drop and create/,
-	'... and says that adding the marker is not enough');
-$db->do('ALTER FOREIGN TABLE far OPTIONS (DROP row_marker)');
+	'... and says that adding a trusted marker is not enough');
+$db->do('ALTER FOREIGN TABLE far OPTIONS (DROP row_marker, DROP trust_row_marker)');
 like(messages_of($db, 'ANALYZE far'), $bypassed, '... also without the option row_marker');
 is(messages_of($db, q{ALTER TABLE far OPTIONS (on_bad_value 'null')}), '', 'that row does not fail ALTER TABLE');
 $phoenix->run($_) for 'DROP INDEX A ON TAPREAD.POSTS', 'CREATE INDEX A ON TAPREAD.POSTS (AUTHOR)';
