@@ -76,6 +76,7 @@ $mover->do(q{SET lock_timeout = '50ms'});
 await_switch($db, $mover, 't', $call);
 $db->do('SELECT pg_sleep(1); ALTER TABLE t ADD CHECK (n >= 0); SELECT pg_sleep(1); COMMIT');
 is(result_of($mover) . value($mover, 'SHOW lock_timeout'), 'done50ms', 'lock_timeout does not end a move that waits');
+$mover->do('RESET lock_timeout');
 
 # The trigger keeps a step from ending.
 start_over();
