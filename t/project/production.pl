@@ -116,8 +116,8 @@ step('an upsert beside a moved partition', owner => '1,2; 11,2',
 	'INSERT INTO visit VALUES (1), (11) ON CONFLICT (id) DO UPDATE SET n = visit.n + 1 RETURNING *');
 
 $pg->session('app')->do(q{ALTER SERVER hbase OPTIONS (move_layout 'packed', compression 'GZ', unbuilt_indexes 'on')});
-step('a concurrent move into packed rows', owner => '1,3; 11,3', q{CALL ext.htable_move_concurrently('recent', 'hbase')},
-	'UPDATE visit SET n = n + 1 RETURNING *');
+step('a concurrent move into packed rows', owner => '1,3; 11,3',
+	q{CALL ext.htable_move_concurrently('recent', 'hbase')}, 'UPDATE visit SET n = n + 1 RETURNING *');
 step('an upgrade of a packed table', owner => 3000,
 	'CREATE TABLE part (id int PRIMARY KEY, code varchar(9), name text); CREATE INDEX ON part (lower(name))',
 	q{INSERT INTO part SELECT n, 'c' || n, repeat('x', 2000) FROM generate_series(1, 3000) n},
