@@ -121,7 +121,7 @@ word_is_map(const char *word)
 	const char *colon = strchr(word, ':');
 
 	return colon != NULL && colon != word &&
-		(colon[1] == '\0' || word[strlen(word) - 1] == '*');
+		(colon[1] == '\0' || pg_str_endswith(word, "*"));
 }
 
 /* Do the bytes of what a column shows have an encoding? */
