@@ -559,7 +559,8 @@ htable_move_find_obstacles(HtableTableMove *move)
 													"format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
 													"WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
 													"(SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
-	caution_about_publications(move);
+	if (move->obstacles != NIL)
+		caution_about_publications(move);
 	find_unowned_parent_indexes(move);
 	find_index_obstacles(move);
 	find_incompatible_stored_queries(move);

@@ -25,18 +25,12 @@ compare_elements(const ListCell *a, const ListCell *b)
 	return ((const HtableColumn *) lfirst(a))->element - ((const HtableColumn *) lfirst(b))->element;
 }
 
-static bool
-is_in_marker(const HtableMapping *mapping, const HtableColumn *column)
-{
-	return htable_cell_is_marker(mapping, &(rc_cell) {.family = column->family,.qualifier = column->qualifier});
-}
-
 List *
 htable_positioned_columns(const HtableMapping *mapping, const HtableColumn *element)
 {
-	List	   *columns = is_in_marker(mapping, element) ? list_copy(mapping->dropped_elements) : NIL;
+	List	   *columns = htable_column_is_in_marker(mapping, element) ? list_copy(mapping->dropped_elements) : NIL;
 
-	Assert(element->element > 0);
+	Assert(element->packed_with > 0);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
@@ -89,7 +83,7 @@ add_dropped_elements(HtableMapping *mapping)
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		if (mapping->columns[i] != NULL && mapping->columns[i]->element > 0 &&
-			is_in_marker(mapping, mapping->columns[i]))
+			htable_column_is_in_marker(mapping, mapping->columns[i]))
 			declared = bms_add_member(declared, mapping->columns[i]->element);
 	}
 	foreach(lc, htable_option_widths(mapping->options->element_widths))

@@ -197,6 +197,12 @@ htable_cell_is_marker(const HtableMapping *mapping, const rc_cell *cell)
 		rc_bytes_equal(cell->family, mapping->marker_family);
 }
 
+static inline bool
+htable_column_is_in_marker(const HtableMapping *mapping, const HtableColumn *column)
+{
+	return htable_cell_is_marker(mapping, &(rc_cell) {.family = column->family,.qualifier = column->qualifier});
+}
+
 /*
  * Returns whether a qualifier is one of Phoenix's encoded column numbers.  Dynamic columns have UTF-8 names instead,
  * and the row marker has the number 0.

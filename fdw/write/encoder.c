@@ -471,8 +471,7 @@ encode_null(HtableEncoder *encoder, int i, const HtableStoredRow *stored, Htable
 			refuse_null(encoder, column);
 	}
 	else if (!is_cell || !may_write || encoder->may_collide || encoder->mapping->options->shape != HTABLE_SHAPE_ROW ||
-			 htable_cell_is_marker(encoder->mapping,
-								   &(rc_cell) {.family = column->family,.qualifier = column->qualifier}))
+			 htable_column_is_in_marker(encoder->mapping, column))
 		return;
 	add_cell(rows, column->family, column->qualifier)->value = append_bytes(rows, column->codec->null_form);
 	encoder->nulls[i] = false;

@@ -236,16 +236,16 @@ may_shift_element(const HtableColumn *written, const HtableColumn *other)
 
 /*
  * Could the statement replace the cell of this column of another table, and lose the column's value or position?  An
- * UPDATE of elements keeps the others.
+ * UPDATE of elements keeps the others.  `written` has the writer's columns and dropped elements.
  */
 static bool
-overwrites_element(const HtableMapping *writer, CmdType operation, const HtableColumn *other)
+overwrites_element(const HtableMapping *writer, const List *written, CmdType operation, const HtableColumn *other)
 {
 	bool		has_elements = false;
 	bool		has_this_element = false;
 	ListCell   *lc;
 
-	foreach(lc, columns_with_dropped_elements(writer))
+	foreach(lc, written)
 	{
 		const HtableColumn *column = lfirst(lc);
 
@@ -259,8 +259,7 @@ overwrites_element(const HtableMapping *writer, CmdType operation, const HtableC
 		/* Padding for a dropped element, which has no attribute number, would erase a column's value. */
 		has_this_element |= column->element == other->element && (column->attnum != 0 || other->attnum == 0);
 	}
-	return has_elements ? operation == CMD_INSERT && !has_this_element :
-		htable_cell_is_marker(writer, &(rc_cell) {.family = other->family,.qualifier = other->qualifier});
+	return has_elements ? operation == CMD_INSERT && !has_this_element : htable_column_is_in_marker(writer, other);
 }
 
 /* Any role can declare a packed table.  One of a role that could not drop the writer neither refuses nor delays it. */
@@ -268,6 +267,7 @@ static void
 check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid relid)
 {
 	bool		refuses = has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
+	const List *written = columns_with_dropped_elements(writer);
 	const HtableMapping *packed;
 	ListCell   *lc;
 
@@ -280,7 +280,7 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 	{
 		const HtableColumn *column = lfirst(lc);
 
-		if (!htable_column_is_packed(column) || !overwrites_element(writer, operation, column))
+		if (!htable_column_is_packed(column) || !overwrites_element(writer, written, operation, column))
 			continue;
 		ereport(refuses ? ERROR : WARNING,
 				(errcode(refuses ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
