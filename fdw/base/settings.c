@@ -28,6 +28,7 @@ bool		htable_enable_skip_scan = true;
 bool		htable_enable_index = true;
 bool		htable_enable_index_batches = true;
 bool		htable_enable_index_union = true;
+bool		htable_enable_adaptive_join = true;
 bool		htable_enable_unique_key = true;
 bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
@@ -145,6 +146,9 @@ htable_settings_init(void)
 					  &htable_enable_index_batches);
 	define_enable_guc("htable_fdw.enable_index_union",
 					  "Finds the rows of an OR by several indexes and the row key.", &htable_enable_index_union);
+	define_enable_guc("htable_fdw.enable_adaptive_join",
+					  "Turns to lookups if a join's scan does not soon find the rows for LIMIT or EXISTS.",
+					  &htable_enable_adaptive_join);
 	define_enable_guc("htable_fdw.enable_unique_key",
 					  "Removes an unused LEFT JOIN on the row key.", &htable_enable_unique_key);
 	define_role_scoped_enable_guc("htable_fdw.enable_computed_key",

@@ -6,14 +6,17 @@
  * far end, as the orders of a former customer do in the order of time, the join reads the whole table.  The cheapest
  * plan for all rows may instead look the matches up by their keys, which costs the same wherever they lie.
  *
- * No statistics tell where the matches lie.  So the plan is kept that loses by the smaller factor if it is the wrong
- * one: the lookups lose against the scan's best case, and the scan in its worst case.  If that is an error, the lookups
- * are preferred whenever they fit into the budget.  A scan without an index is given up only on statistics.
+ * No statistics tell where the matches lie.  So an adaptive join tries the scan until it has read as much as the
+ * lookups would, and then turns to these.  It thus examines at most about twice the rows of the scan alone, and its
+ * worst case grows with the matches rather than with the table.  It is worth planning if the scan's worst case loses by
+ * a larger factor than the lookups do against its best case, or is an error.  A scan without an index is limited only
+ * on statistics.
  */
 #include "join.h"
 
 #include <math.h>
 
+#include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
 #include "utils/selfuncs.h"
 
@@ -23,14 +26,26 @@
 /* An index lookup examines an entry and its row. */
 #define ROWS_EXAMINED_PER_ENTRY	2
 
+/*
+ * A trial by an index gets this fraction of the lookups' rows.  It ends before the batch that would exceed them, when
+ * it has read a quarter of what the scan alone would.  So the adaptive join still costs less than twice the scan.
+ */
+#define TRIAL_SHARE_BY_INDEX	(2.0 / 3)
+
+/* A trial gets at most this fraction of the budget that the lookups leave, since its scans read ahead. */
+#define TRIAL_SHARE_OF_BUDGET	0.25
+
 /* The scans of foreign tables that supply the outermost rows of a join. */
 typedef struct OuterScans
 {
 	double		rows;			/* Rows that they read if the join's matches come last. */
 	double		examined;		/* These rows, and their index entries. */
+	double		sent;			/* Those of the rows that HBase sends. */
 	Cost		table_cost;		/* Cost of scanning their tables without an index. */
 	bool		uses_index;
+	bool		is_reversed;
 	bool		may_be_refused;	/* One of them would then turn to its table, and the option full_scan forbids that. */
+	bool		may_be_refused_at_once;	/* ... and it does not read its index in batches. */
 } OuterScans;
 
 static void
@@ -50,8 +65,14 @@ add_foreign_scan(PlannerInfo *root, const ForeignPath *path, OuterScans *scans)
 	scans->rows += rows;
 	scans->examined += use != NULL ? ROWS_EXAMINED_PER_ENTRY * rows : rows;
 	scans->uses_index |= use != NULL;
-	scans->may_be_refused |= use != NULL && info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR &&
-		!htable_index_fits_work_mem(use->entries);
+	scans->is_reversed |= boolVal(linitial(path->fdw_private));
+	scans->sent += use != NULL ? rows : htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
+	if (use != NULL && info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR &&
+		!htable_index_fits_work_mem(use->entries))
+	{
+		scans->may_be_refused = true;
+		scans->may_be_refused_at_once |= use->order.sorted_parts == 0;
+	}
 }
 
 /* Descends only through the nodes that pass their first rows on before they have read all. */
@@ -125,46 +146,115 @@ rows_examined_by_lookups(Cost cost)
 	return ROWS_EXAMINED_PER_ENTRY * cost / htable_server_capabilities.key_cost;
 }
 
+static double
+examined_rows_budget(void)
+{
+	return htable_examined_rows_limit >= 0 ? htable_examined_rows_limit : INFINITY;
+}
+
+/* Would the scans raise an error if the matches came last? */
+static bool
+may_fail(const OuterScans *scans)
+{
+	return scans->may_be_refused || scans->examined > examined_rows_budget();
+}
+
 /* Is the path too risky beside `safe`, the path that is cheapest for all rows? */
 static bool
-is_too_risky(PlannerInfo *root, const Path *path, const Path *safe)
+is_too_risky(PlannerInfo *root, const Path *path, const OuterScans *scans, const Path *safe)
 {
-	OuterScans	scans = {0};
 	double		wanted = Min(root->tuple_fraction >= 1 ? root->tuple_fraction / path->rows : root->tuple_fraction, 1);
-	double		budget = htable_examined_rows_limit >= 0 ? htable_examined_rows_limit : INFINITY;
 	double		safe_worst = rows_examined_by_lookups(safe->total_cost);
 	double		safe_best = safe_worst;
 	double		best;
 
-	find_outer_scans(root, path, &scans);
-	if (path->rows >= MAX_SHARE_KEPT_BY_JOINS * scans.rows || safe->total_cost >= scans.table_cost ||
-		safe_worst > budget)
+	if (path->rows >= MAX_SHARE_KEPT_BY_JOINS * scans->rows || safe->total_cost >= scans->table_cost ||
+		safe_worst > examined_rows_budget())
 		return false;
 	/* A guess is no reason to give up a plain scan, which loses far less on each row than one by an index. */
-	if (!scans.uses_index && !all_filters_have_statistics(root))
+	if (!scans->uses_index && !all_filters_have_statistics(root))
 		return false;
-	if (scans.may_be_refused || scans.examined > budget)
+	if (may_fail(scans))
 		return true;
 	/* Unless its rows must be sorted, the safe path stops early, too. */
 	if (htable_may_stop_early(root, safe->pathkeys))
 		safe_best = rows_examined_by_lookups(safe->startup_cost + wanted * (safe->total_cost - safe->startup_cost));
-	best = Min(Max(wanted * scans.examined, HTABLE_READ_COST_IN_ROWS), scans.examined);
-	return safe_best / best < scans.examined / safe_worst;
+	best = Min(Max(wanted * scans->examined, HTABLE_READ_COST_IN_ROWS), scans->examined);
+	return safe_best / best < scans->examined / safe_worst;
+}
+
+/*
+ * May the join have two plans, and run both?  The number of wanted rows must be known, and nothing may lock rows or
+ * have side effects.  PostgreSQL cannot make two plans of one subquery.
+ */
+static bool
+may_run_twice(PlannerInfo *root)
+{
+	const Query *query = root->parse;
+
+	if (query->limitCount != NULL ? !htable_limit_counts_joined_rows(root) :
+		!htable_may_stop_early(root, root->sort_pathkeys) || query->commandType != CMD_SELECT || root->rowMarks != NIL)
+		return false;
+	for (int relid = -1; (relid = bms_next_member(root->all_baserels, relid)) >= 0;)
+	{
+		const RangeTblEntry *table = root->simple_rte_array[relid];
+
+		if (table->rtekind == RTE_SUBQUERY ||
+			contain_volatile_functions((Node *) list_make2(table->functions, table->values_lists)))
+			return false;
+	}
+	return !contain_volatile_functions((Node *) query->jointree);
+}
+
+/* Returns the rows that the scans may send on trial, or 0 if even their first read costs more than it may. */
+static double
+rows_of_trial(const OuterScans *scans, const Path *safe)
+{
+	double		lookups = rows_examined_by_lookups(safe->total_cost);
+	double		room = TRIAL_SHARE_OF_BUDGET * (examined_rows_budget() - lookups);
+	double		rows = Min(scans->uses_index ? TRIAL_SHARE_BY_INDEX * lookups : lookups, room) *
+		scans->sent / scans->examined;
+
+	if (scans->uses_index)
+		return scans->may_be_refused_at_once ? 0 : floor(rows);
+	/* HTABLE_READ_COST_IN_ROWS is also the size of a scan's first response. */
+	if (rows < HTABLE_READ_COST_IN_ROWS)
+		return 0;
+	return floor(scans->is_reversed ? Max(rows / HTABLE_REVERSE_STEP_ROWS, HTABLE_READ_COST_IN_ROWS) : rows);
+}
+
+/* Returns the path, an adaptive join in its place, or NULL if only the safe path should remain. */
+static Path *
+guard_path(PlannerInfo *root, Path *path, Path *safe)
+{
+	OuterScans	scans = {0};
+	double		rows;
+
+	find_outer_scans(root, path, &scans);
+	if (!is_too_risky(root, path, &scans, safe))
+		return path;
+	if (!may_run_twice(root))
+		return may_fail(&scans) ? NULL : path;
+	rows = rows_of_trial(&scans, safe);
+	return rows > 0 ? htable_adaptive_join_path(root, path, safe, rows) : NULL;
 }
 
 void
-htable_drop_risky_join_paths(PlannerInfo *root, RelOptInfo *rel)
+htable_guard_risky_join_paths(PlannerInfo *root, RelOptInfo *rel)
 {
-	const Path *safe = rel->pathlist != NIL ? linitial(rel->pathlist) : NULL;
+	Path	   *safe = rel->cheapest_total_path;
+	List	   *paths = NIL;
 	ListCell   *lc;
 
-	if (root->tuple_fraction <= 0 || safe == NULL || safe->param_info != NULL ||
-		!bms_is_subset(root->all_baserels, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids))
+	if (!htable_enable_adaptive_join || root->tuple_fraction <= 0 || !bms_is_subset(root->all_baserels, rel->relids))
 		return;
-	/* add_path keeps the list in the order of the total costs. */
 	foreach(lc, rel->pathlist)
 	{
-		if (lfirst(lc) != safe && is_too_risky(root, lfirst(lc), safe))
-			rel->pathlist = foreach_delete_current(rel->pathlist, lc);
+		Path	   *path = lfirst(lc) == safe ? safe : guard_path(root, lfirst(lc), safe);
+
+		if (path != NULL)
+			paths = lappend(paths, path);
 	}
+	rel->pathlist = paths;
+	set_cheapest(rel);
 }

@@ -83,20 +83,6 @@ contains_row_identity_var(Node *node, void *context)
 		(is_row_identity_var(node) || expression_tree_walker(node, contains_row_identity_var, context));
 }
 
-#ifdef USE_ASSERT_CHECKING
-/*
- * EXPLAIN finds the fields of a sub-select's record column in the plan below, which it cannot reach through any custom
- * scan.  get_name_for_var_field then calls them f1, f2 and so on, but asserts that this happens only in a Result.
- */
-static bool
-has_record_column(Node *node, void *context)
-{
-	if (node != NULL && IsA(node, Var))
-		return ((Var *) node)->vartype == RECORDOID && ((Var *) node)->varattno > 0 && !is_row_identity_var(node);
-	return expression_tree_walker(node, has_record_column, context);
-}
-#endif
-
 /*
  * Wraps a scan in an Append, to pass row identity columns through it.  setrefs.c forbids these in a scan, but the
  * join must find them in its input.  An Append takes its child's columns by position, so they can have other names
@@ -150,29 +136,11 @@ replace_row_identity_vars(PlannerInfo *root, CustomScan *scan)
 Path *
 htable_read_ahead_path(Path *outer, HtableLookupPlan *lookup)
 {
-	CustomPath *path = makeNode(CustomPath);
+	CustomPath *path = htable_pass_through_path(outer, &path_methods);
 
-#ifdef USE_ASSERT_CHECKING
-	if (has_record_column((Node *) outer->pathtarget->exprs, NULL))
+	if (path == NULL)
 		return NULL;
-#endif
-	path->path = (Path) {
-		.type = T_CustomPath,
-		.pathtype = T_CustomScan,
-		.parent = outer->parent,
-		.pathtarget = outer->pathtarget,
-		.parallel_safe = outer->parallel_safe,
-		.parallel_workers = outer->parallel_workers,
-		.rows = outer->rows,
-		.startup_cost = outer->startup_cost,
-		.total_cost = outer->total_cost,
-		.pathkeys = outer->pathkeys
-	};
-	compat_copy_disabled_node_count(&path->path, outer);
-	path->flags = CUSTOMPATH_SUPPORT_PROJECTION;
-	path->custom_paths = list_make1(outer);
 	path->custom_private = list_make1(lookup);
-	path->methods = &path_methods;
 	return contains_row_identity_var((Node *) outer->pathtarget->exprs, NULL) ?
 		wrap_in_append(&path->path) : &path->path;
 }
@@ -182,17 +150,12 @@ static Plan *
 plan_read_ahead_node(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses, List *plans)
 {
 	HtableLookupPlan *lookup = linitial(path->custom_private);
-	CustomScan *scan = makeNode(CustomScan);
+	CustomScan *scan = htable_pass_through_plan(path, tlist, plans, &plan_methods);
 
 	lookup->param = assign_special_exec_param(root);
 	lookup->ahead = scan;
-	scan->scan.plan.targetlist = tlist;
-	scan->custom_plans = plans;
-	scan->custom_scan_tlist = copyObject(((Plan *) linitial(plans))->targetlist);
 	replace_row_identity_vars(root, scan);
 	scan->custom_private = list_make2(makeInteger(lookup->param), makeBoolean(htable_takes_whole(root)));
-	scan->flags = path->flags;
-	scan->methods = &plan_methods;
 	return (Plan *) scan;
 }
 
@@ -200,7 +163,6 @@ plan_read_ahead_node(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List 
 
 static void begin_read_ahead_node(CustomScanState *node, EState *estate, int eflags);
 static TupleTableSlot *exec_read_ahead_node(CustomScanState *node);
-static void end_read_ahead_node(CustomScanState *node);
 static void rescan_read_ahead_node(CustomScanState *node);
 static void explain_read_ahead_node(CustomScanState *node, List *ancestors, ExplainState *es);
 
@@ -208,10 +170,16 @@ static const CustomExecMethods exec_methods = {
 	.CustomName = CUSTOM_SCAN_NODE_NAME,
 	.BeginCustomScan = begin_read_ahead_node,
 	.ExecCustomScan = exec_read_ahead_node,
-	.EndCustomScan = end_read_ahead_node,
+	.EndCustomScan = htable_end_children,
 	.ReScanCustomScan = rescan_read_ahead_node,
 	.ExplainCustomScan = explain_read_ahead_node
 };
+
+bool
+htable_is_read_ahead_node(const PlanState *node)
+{
+	return IsA(node, CustomScanState) && ((const CustomScanState *) node)->methods == &exec_methods;
+}
 
 static Node *
 create_read_ahead_state(CustomScan *plan)
@@ -331,32 +299,18 @@ exec_read_ahead_node(CustomScanState *node)
 		return slot;
 	state->ahead.current = state->next++;
 	ExecForceStoreMinimalTuple(state->rows[state->ahead.current], slot, false);
-	if (node->ss.ps.ps_ProjInfo == NULL)
-		return slot;
-	ResetExprContext(node->ss.ps.ps_ExprContext);
-	node->ss.ps.ps_ExprContext->ecxt_scantuple = slot;
-	return ExecProject(node->ss.ps.ps_ProjInfo);
-}
-
-static void
-end_read_ahead_node(CustomScanState *node)
-{
-	ExecEndNode(linitial(node->custom_ps));
+	return htable_project_scan_slot(node);
 }
 
 static void
 rescan_read_ahead_node(CustomScanState *node)
 {
 	ReadAheadState *state = (ReadAheadState *) node;
-	PlanState  *outer = linitial(node->custom_ps);
 
 	state->ahead.nrows = state->next = 0;
 	state->ended = false;
 	state->batch_size = first_batch_size(state);
-	if (node->ss.ps.chgParam != NULL)
-		UpdateChangedParamSet(outer, node->ss.ps.chgParam);
-	if (outer->chgParam == NULL)
-		ExecReScan(outer);
+	htable_rescan_children(node);
 }
 
 static void

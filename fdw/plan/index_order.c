@@ -84,13 +84,16 @@ make_bigint(int64 value)
 	return (Node *) makeConst(INT8OID, -1, InvalidOid, sizeof(int64), Int64GetDatum(value), false, FLOAT8PASSBYVAL);
 }
 
-/* Returns LIMIT + OFFSET, without overflow.  The query's own Limit node refuses negative values first. */
-static Node *
-limit_plus_offset(const Query *query)
+/* The query's own Limit node refuses negative values first. */
+Node *
+htable_wanted_rows_expression(const PlannerInfo *root)
 {
+	const Query *query = root->parse;
 	CoalesceExpr *offset;
 	Node	   *room;
 
+	if (query->limitCount == NULL)
+		return make_bigint((int64) Min(root->tuple_fraction, PG_INT32_MAX));
 	if (query->limitOffset == NULL)
 		return copyObject(query->limitCount);
 	offset = makeNode(CoalesceExpr);
@@ -142,8 +145,9 @@ htable_sort_first_rows_again(PlannerInfo *root, RelOptInfo *input, RelOptInfo *o
 			continue;
 		/* Volatile and expensive columns are computed above the sort, and thus only for the rows that are fetched. */
 		path = apply_projection_to_path(root, ordered, path, input->reltarget);
-		path = (Path *) create_limit_path(root, ordered, path, NULL, limit_plus_offset(root->parse), LIMIT_OPTION_COUNT,
-										  0, (int64) Min(htable_expected_limit(root), PG_INT32_MAX));
+		path = (Path *) create_limit_path(root, ordered, path, NULL, htable_wanted_rows_expression(root),
+										  LIMIT_OPTION_COUNT, 0,
+										  (int64) Min(htable_expected_limit(root), PG_INT32_MAX));
 		path = (Path *) create_sort_path(root, ordered, path, root->sort_pathkeys, -1);
 		lfirst(lc) = apply_projection_to_path(root, ordered, path, target);
 	}

@@ -185,6 +185,8 @@ htableIterateForeignScan(ForeignScanState *node)
 
 	if (unlikely(scan->copy_mark != NULL))
 		return htable_recheck_next(node, scan->copy_mark);
+	if (unlikely(scan->desc.trial != NULL) && --scan->desc.trial->rows_left < 0)
+		htable_scan_close(scan, HTABLE_CLOSE_RUN);
 	if (unlikely(scan->state == HTABLE_RUN_NEW))
 		open_run(scan);
 	scan->row.awaited = NULL;

@@ -90,6 +90,7 @@ static int
 open_next_batch(IndexBatchStage *stage)
 {
 	HtableIndexBatch *batch = &stage->batch;
+	HtableTrial *trial = stage->source.desc->trial;
 	HtableRequest request = {.values = stage->values};
 	MemoryContext caller = MemoryContextSwitchTo(stage->batch_context);
 	int64		max_entries = htable_index_max_entries(stage->source.desc);
@@ -106,7 +107,11 @@ open_next_batch(IndexBatchStage *stage)
 	batch->is_partial = false;
 	if (batch->limit <= max_entries && MemoryContextMemAllocated(stage->run_context, false) / 1024 <= (Size) work_mem)
 		request.batch = batch;
-	stage->is_open = htable_source_open(stage->source.input, &request);
+	/* A trial must not fall back to the table.  With long keys, half of max_entries may fill work_mem. */
+	if (trial != NULL && (request.batch == NULL || batch->limit > Min(trial->rows_left, max_entries / 2)))
+		trial->rows_left = -1;
+	stage->is_open = (trial == NULL || !htable_trial_has_failed(trial)) &&
+		htable_source_open(stage->source.input, &request);
 	MemoryContextSwitchTo(stage->run_context);
 	if (batch->is_partial)
 	{

@@ -70,6 +70,49 @@ with('SET LOCAL htable_fdw.examined_rows_limit = 3000',
 with('SET LOCAL htable_fdw.examined_rows_limit = 300',
 	sub { reads_at_most(300, "SELECT o.id $join WHERE firm = 59 $last") });
 
+sub fallbacks
+{
+	return plan_of($db, $_[0]) =~ /Fallbacks: (\d+)/ ? $1 : 'no adaptive join';
+}
+
+# Firm 59 has the newest orders, and firm 0 the oldest.
+my @early = ("SELECT o.id $join WHERE firm = 59 $last", "SELECT o.id $join WHERE firm = 0 ORDER BY o.id LIMIT 5",
+	"SELECT EXISTS (SELECT $join WHERE firm = 0)");
+subtest 'a join whose matches come first reads no more than its scan alone' => sub {
+	for my $sql (@early)
+	{
+		$db->do('SET htable_fdw.enable_adaptive_join = off');
+		is(fallbacks($sql), 'no adaptive join', 'the setting leaves only the scan');
+		my $rows = sum(plan_values(plan_of($db, $sql), 'HBase Rows Examined'));
+		$db->do('RESET htable_fdw.enable_adaptive_join');
+		is(fallbacks($sql), 0, 'the lookups are planned, but do not run');
+		reads_at_most($rows, $sql);
+	}
+};
+with('SET LOCAL htable_fdw.examined_rows_limit = 3000', sub { is(fallbacks($early[0]), 0, 'the scan is still tried') });
+
+my $both_ends = "$join WHERE firm IN (29, 30) OR c.id IN (0, 1199)";
+subtest 'a join returns the rows of only one of its plans' => sub {
+	for my $order ('created DESC', 'o.id', 'o.id DESC', 'created DESC, o.id + c.id')
+	{
+		my $sql = "SELECT o.id, firm + 1 $both_ends ORDER BY $order LIMIT 3 OFFSET 8";
+		is(fallbacks($sql), 1, 'the scan finds only ten rows');
+		reads_at_most($order eq 'o.id' ? ROWS * 0.75 : 1500, $sql);
+	}
+	my $each = "SELECT ARRAY(SELECT o.id $join WHERE firm = f ORDER BY created DESC LIMIT n)"
+		. ' FROM (VALUES (59, 2), (3, 2), (59, 3), (99, 1), (59, NULL), (59, 0), (3, 1)) v (f, n)';
+	is(outcome($db, $each), outcome($db, $each =~ s/orders/twin/r), 'each execution decides anew');
+	my $ordered = "SELECT o.id $join WHERE firm = 0 ORDER BY o.id OFFSET 0";
+	is(outcome($db, "SELECT id FROM ($ordered) s WHERE id > 150 LIMIT 2"),
+		'151; 152', 'a caller gets more rows than it has announced');
+};
+
+$db->do('CREATE SEQUENCE runs');
+is(outcome($db, "SELECT nextval('runs') $both_ends ORDER BY created DESC LIMIT 11"),
+	join('; ', sort 1 .. 11), 'volatile columns are not computed for discarded rows');
+is(fallbacks("SELECT o.id $join WHERE firm = 3 AND nextval('runs') > o.shop - c.id $last"), 'no adaptive join',
+	'a join with a volatile condition runs only once');
+
 subtest 'a page that is read many times' => sub {
 	my $each = 'FROM generate_series(0, 11) s';
 	reads_at_most(3 * ROWS, $_) for "SELECT (SELECT id FROM orders WHERE seller = s $last) $each",
@@ -116,7 +159,9 @@ with(q{ALTER TABLE orders OPTIONS (use_remote_estimate 'off')}, sub {
 });
 
 $db->do($_) for 'ANALYZE orders', 'DROP INDEX by_created', 'CREATE INDEX by_shop ON orders (shop, created)';
-with(q{SET LOCAL work_mem = '64kB'; ALTER TABLE orders OPTIONS (full_scan 'error')},
-	sub { reads_at_most(ROWS, "SELECT o.id $join WHERE shop = 0 AND firm < 9 $last") });
+with(q{SET LOCAL work_mem = '64kB'; ALTER TABLE orders OPTIONS (full_scan 'error')}, sub {
+	reads_at_most(ROWS, "SELECT o.id $join WHERE shop = 0 AND firm < 9 $last");
+	reads_at_most(10, "SELECT o.id $join WHERE shop = 0 AND firm > 50 $last");
+});
 $db->do('DROP INDEX by_shop, by_customer, by_status');
 done_testing();

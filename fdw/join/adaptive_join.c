@@ -1,0 +1,249 @@
+/*
+ * adaptive_join.c
+ *		The plan node that has two plans of one join: a scan that may find the first rows at once, and lookups.
+ *
+ * The first plan runs on trial, in which its outermost foreign scans may read only a limited number of rows.  Its rows
+ * are held back until there are as many as the query wants.  If the scans reach their limit before that, the rows are
+ * discarded and the second plan runs.  So all rows that the node returns come from one plan.
+ */
+#include "join.h"
+
+#include "commands/explain.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "optimizer/clauses.h"
+#include "optimizer/paths.h"
+#include "utils/tuplestore.h"
+
+#define CUSTOM_SCAN_NODE_NAME	"HBase Adaptive Join"
+
+typedef struct AdaptiveState
+{
+	CustomScanState css;
+	List	   *scans;			/* The HtableScanDescs that the trial limits. */
+	HtableTrial trial;
+	ExprState  *wanted;			/* Computes the number of rows that the query wants; NULL means all. */
+	Tuplestorestate *held;		/* The rows of a successful trial. */
+	TupleTableSlot *held_slot;
+	bool		is_decided;
+	PlanState  *chosen;			/* Supplies the rows after the held ones; NULL if there are none. */
+	int64		fallbacks;		/* Executions that have needed the second plan. */
+} AdaptiveState;
+
+/* ---- the trial ---- */
+
+/*
+ * Collects the scans that early_stop.c has counted.  None is below a node that keeps its rows for a rescan, since these
+ * would be incomplete.  Nor is one below a join that would make up NULLs for the missing rows.
+ */
+static List *
+add_outer_scans(List *scans, PlanState *node)
+{
+	if (IsA(node, ForeignScanState))
+	{
+		Relation	table = ((ScanState *) node)->ss_currentRelation;
+
+		return table != NULL && htable_has_relation(RelationGetRelid(table)) ?
+			lappend(scans, &((HtableScan *) ((ForeignScanState *) node)->fdw_state)->desc) : scans;
+	}
+	if (IsA(node, NestLoopState) || IsA(node, HashJoinState) || IsA(node, MergeJoinState))
+	{
+		JoinType	type = ((JoinState *) node)->jointype;
+
+		return type == JOIN_INNER || type == JOIN_LEFT || type == JOIN_SEMI || type == JOIN_ANTI ?
+			add_outer_scans(scans, outerPlanState(node)) : scans;
+	}
+	if (IsA(node, ResultState) && outerPlanState(node) != NULL)
+		return add_outer_scans(scans, outerPlanState(node));
+	if (htable_is_read_ahead_node(node))
+		return add_outer_scans(scans, linitial(((CustomScanState *) node)->custom_ps));
+	for (int i = 0; IsA(node, AppendState) && i < ((AppendState *) node)->as_nplans; i++)
+		scans = add_outer_scans(scans, ((AppendState *) node)->appendplans[i]);
+	for (int i = 0; IsA(node, MergeAppendState) && i < ((MergeAppendState *) node)->ms_nplans; i++)
+		scans = add_outer_scans(scans, ((MergeAppendState *) node)->mergeplans[i]);
+	return scans;
+}
+
+static void
+set_trial_of_scans(const AdaptiveState *state, HtableTrial *trial)
+{
+	ListCell   *lc;
+
+	foreach(lc, state->scans)
+		((HtableScanDesc *) lfirst(lc))->trial = trial;
+}
+
+static int
+rows_of_trial(const AdaptiveState *state)
+{
+	return intVal(linitial(((const CustomScan *) state->css.ss.ps.plan)->custom_private));
+}
+
+/* Holds back the first plan's first rows.  Returns false if its scans have reached their limit. */
+static bool
+passes_trial(AdaptiveState *state, int64 wanted)
+{
+	state->chosen = linitial(state->css.custom_ps);
+	state->trial.rows_left = rows_of_trial(state);
+	set_trial_of_scans(state, &state->trial);
+	for (int64 n = 0; n < wanted && state->chosen != NULL && !htable_trial_has_failed(&state->trial); n++)
+	{
+		TupleTableSlot *slot = ExecProcNode(state->chosen);
+
+		if (TupIsNull(slot))
+			state->chosen = NULL;
+		else
+			tuplestore_puttupleslot(state->held, slot);
+	}
+	set_trial_of_scans(state, NULL);
+	return !htable_trial_has_failed(&state->trial);
+}
+
+static void
+choose_plan(AdaptiveState *state)
+{
+	bool		wants_all;
+	Datum		wanted = ExecEvalExprSwitchContext(state->wanted, state->css.ss.ps.ps_ExprContext, &wants_all);
+
+	Assert(tuplestore_tuple_count(state->held) == 0);
+	state->is_decided = true;
+	if (!wants_all && passes_trial(state, DatumGetInt64(wanted)))
+		return;
+	tuplestore_clear(state->held);
+	state->chosen = lsecond(state->css.custom_ps);
+	state->fallbacks++;
+}
+
+/* ---- running ---- */
+
+static void
+begin_adaptive_join(CustomScanState *node, EState *estate, int eflags)
+{
+	AdaptiveState *state = (AdaptiveState *) node;
+	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
+	ListCell   *lc;
+
+	foreach(lc, plan->custom_plans)
+		node->custom_ps = lappend(node->custom_ps, ExecInitNode(lfirst(lc), estate, eflags));
+	state->scans = add_outer_scans(NIL, linitial(node->custom_ps));
+	state->wanted = ExecInitExpr(linitial(plan->custom_exprs), &node->ss.ps);
+	state->held = tuplestore_begin_heap(false, false, work_mem);
+	state->held_slot = ExecInitExtraTupleSlot(estate, ExecGetResultType(linitial(node->custom_ps)),
+											  &TTSOpsMinimalTuple);
+}
+
+static TupleTableSlot *
+exec_adaptive_join(CustomScanState *node)
+{
+	AdaptiveState *state = (AdaptiveState *) node;
+	TupleTableSlot *slot = ExecClearTuple(node->ss.ss_ScanTupleSlot);
+	TupleTableSlot *row = state->held_slot;
+	int			natts = slot->tts_tupleDescriptor->natts;
+
+	CHECK_FOR_INTERRUPTS();
+	if (!state->is_decided)
+		choose_plan(state);
+	if (!tuplestore_gettupleslot(state->held, true, false, row) && state->chosen != NULL)
+		row = ExecProcNode(state->chosen);
+	if (TupIsNull(row))
+		return slot;
+	/* A Sort appends the expressions by which it sorts. */
+	slot_getsomeattrs(row, natts);
+	memcpy(slot->tts_values, row->tts_values, sizeof(Datum) * natts);
+	memcpy(slot->tts_isnull, row->tts_isnull, sizeof(bool) * natts);
+	ExecStoreVirtualTuple(slot);
+	return htable_project_scan_slot(node);
+}
+
+static void
+end_adaptive_join(CustomScanState *node)
+{
+	tuplestore_end(((AdaptiveState *) node)->held);
+	htable_end_children(node);
+}
+
+static void
+rescan_adaptive_join(CustomScanState *node)
+{
+	AdaptiveState *state = (AdaptiveState *) node;
+
+	ExecClearTuple(state->held_slot);
+	tuplestore_clear(state->held);
+	state->is_decided = false;
+	htable_rescan_children(node);
+}
+
+static void
+explain_adaptive_join(CustomScanState *node, List *ancestors, ExplainState *es)
+{
+	const AdaptiveState *state = (const AdaptiveState *) node;
+
+	if (es->costs)
+		ExplainPropertyInteger("Trial Rows", NULL, rows_of_trial(state), es);
+	if (es->analyze)
+		ExplainPropertyInteger("Fallbacks", NULL, state->fallbacks, es);
+}
+
+static const CustomExecMethods exec_methods = {
+	.CustomName = CUSTOM_SCAN_NODE_NAME,
+	.BeginCustomScan = begin_adaptive_join,
+	.ExecCustomScan = exec_adaptive_join,
+	.EndCustomScan = end_adaptive_join,
+	.ReScanCustomScan = rescan_adaptive_join,
+	.ExplainCustomScan = explain_adaptive_join
+};
+
+/* ---- planning ---- */
+
+static Node *
+create_adaptive_state(CustomScan *plan)
+{
+	AdaptiveState *state = palloc0_object(AdaptiveState);
+
+	NodeSetTag(state, T_CustomScanState);
+	state->css.methods = &exec_methods;
+	return (Node *) state;
+}
+
+static const CustomScanMethods plan_methods = {
+	.CustomName = CUSTOM_SCAN_NODE_NAME,
+	.CreateCustomScanState = create_adaptive_state
+};
+
+static Plan *
+plan_adaptive_join(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses, List *plans)
+{
+	CustomScan *scan = htable_pass_through_plan(path, tlist, plans, &plan_methods);
+
+	scan->custom_private = path->custom_private;
+	scan->custom_exprs = list_make1(htable_wanted_rows_expression(root));
+	return (Plan *) scan;
+}
+
+static const CustomPathMethods path_methods = {
+	.CustomName = CUSTOM_SCAN_NODE_NAME,
+	.PlanCustomPath = plan_adaptive_join
+};
+
+Path *
+htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows)
+{
+	CustomPath *path = htable_pass_through_path(tried, &path_methods);
+
+	Assert(tried->parent == fallback->parent && tried->param_info == NULL && fallback->param_info == NULL);
+	if (path == NULL)
+		return tried;
+	if (!pathkeys_contained_in(tried->pathkeys, fallback->pathkeys))
+		fallback = (Path *) create_sort_path(root, fallback->parent, fallback, tried->pathkeys, -1);
+	path->path.parallel_safe &= fallback->parallel_safe &&
+		is_parallel_safe(root, htable_wanted_rows_expression(root));
+	path->custom_paths = lappend(path->custom_paths, fallback);
+	path->custom_private = list_make1(makeInteger((int) Min(rows, INT_MAX)));
+	return &path->path;
+}
+
+void
+htable_adaptive_join_init(void)
+{
+	RegisterCustomScanMethods(&plan_methods);
+}
