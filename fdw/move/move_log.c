@@ -323,17 +323,19 @@ htable_move_apply_log(const HtableTableMove *move, Oid copy, Snapshot snapshot)
 
 /*
  * Returns how many more keys fit into temp_file_limit.  Only the applied rows show how wide they are, so batches begin
- * small.  They must be few, since each writes a busy row again, and may scan the copy.
+ * small, and would fit if their rows were as wide as a block.  They must be few, since each writes a busy row again,
+ * and may scan the copy.
  */
 static int64
 keys_of_next_batch(int64 applied)
 {
 	int64		bytes = htable_pending_bytes(&(Size) {0});
-	int64		room = temp_file_limit * INT64CONST(1024) / TEMPORARY_COPIES_OF_ROUND - bytes;
+	int64		limit = temp_file_limit * INT64CONST(1024) / TEMPORARY_COPIES_OF_ROUND;
+	int64		most = Min(applied * GROWTH_OF_BATCHES, limit / BLCKSZ + 1);
 
 	if (temp_file_limit < 0)
 		return PG_INT64_MAX;
-	return applied == 0 ? KEYS_OF_FIRST_BATCH : Min(applied * GROWTH_OF_BATCHES, room / (bytes / applied + 1));
+	return applied == 0 ? KEYS_OF_FIRST_BATCH : Min(most, (limit - bytes) / (bytes / applied + 1));
 }
 
 int64

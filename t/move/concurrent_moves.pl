@@ -157,12 +157,17 @@ is_equal_after(q{UPDATE t SET f = 'bad' WHERE x < 9; DELETE FROM t WHERE x > 290
 start_over('CREATE TABLE t (k int[] PRIMARY KEY); INSERT INTO t SELECT ARRAY[g] FROM generate_series(1, 300) g');
 is_equal_after('UPDATE t SET k = k || 0 WHERE k[1] < 9', 'a small table may have any key');
 
-start_over($plain);
-stop_before_switch($db, $mover, 't', $call);
-$db->do(q{INSERT INTO t SELECT g, repeat(md5(g::text), 1600) FROM generate_series(1001, 1400) g});
-$mover->do(q{SET temp_file_limit = '16MB'; SET htable_fdw.pending_memory = '1MB'});
-is(state_of($mover, $call) . value($db, 'SELECT count(v) FROM t'), 700, 'waiting changes may exceed temp_file_limit');
-$mover->do('RESET temp_file_limit; RESET htable_fdw.pending_memory');
+for ([ 'wide rows', 400, '1600' ], [ 'narrow rows before wide ones', 8200, 'CASE WHEN g > 3100 THEN 150 ELSE 0 END' ])
+{
+	my ($what, $rows, $hashes) = @$_;
+	start_over($plain);
+	stop_before_switch($db, $mover, 't', $call);
+	$db->do("INSERT INTO t SELECT g, repeat(md5(g::text), $hashes) FROM generate_series(1001, 1000 + $rows) g");
+	$mover->do(q{SET temp_file_limit = '16MB'; SET htable_fdw.pending_memory = '1MB'});
+	is(state_of($mover, $call) . value($db, 'SELECT count(v) FROM t'), 300 + $rows,
+		"waiting changes may exceed temp_file_limit: $what");
+	$mover->do('RESET temp_file_limit; RESET htable_fdw.pending_memory');
+}
 
 start_over($events);
 await_switch($db, $mover, 'p', $call);
