@@ -17,6 +17,16 @@
 
 #define CUSTOM_SCAN_NODE_NAME	"HBase Adaptive Join"
 
+/* Failed trials may pass on this fraction of the statement's budget.  They examine several times as many rows. */
+#define FAILED_TRIALS_SHARE_OF_BUDGET	(1.0 / 16)
+
+/* Positions of the Integers in custom_private. */
+typedef enum AdaptivePlanItem
+{
+	ITEM_TRIAL_ROWS,			/* Rows that the scans may pass on in a trial. */
+	ITEM_SPARE_ROWS				/* Rows that the parent node takes beyond those of the LIMIT. */
+} AdaptivePlanItem;
+
 typedef struct AdaptiveState
 {
 	CustomScanState css;
@@ -74,9 +84,17 @@ set_trial_of_scans(const AdaptiveState *state, HtableTrial *trial)
 }
 
 static int
-rows_of_trial(const AdaptiveState *state)
+plan_item(const AdaptiveState *state, AdaptivePlanItem item)
 {
-	return intVal(linitial(((const CustomScan *) state->css.ss.ps.plan)->custom_private));
+	return intVal(list_nth(((const CustomScan *) state->css.ss.ps.plan)->custom_private, item));
+}
+
+/* In a correlated subquery, failed trials must not use up the budget that the lookups need. */
+static bool
+budget_allows_trial(const AdaptiveState *state)
+{
+	return htable_examined_rows_limit < 0 || (double) state->fallbacks * plan_item(state, ITEM_TRIAL_ROWS) <=
+		FAILED_TRIALS_SHARE_OF_BUDGET * htable_examined_rows_limit;
 }
 
 /* Holds back the first plan's first rows.  Returns false if its scans have reached their limit. */
@@ -84,9 +102,10 @@ static bool
 passes_trial(AdaptiveState *state, int64 wanted)
 {
 	state->chosen = linitial(state->css.custom_ps);
-	state->trial.rows_left = rows_of_trial(state);
+	state->trial.rows_left = plan_item(state, ITEM_TRIAL_ROWS);
 	set_trial_of_scans(state, &state->trial);
-	for (int64 n = 0; n < wanted && state->chosen != NULL && !htable_trial_has_failed(&state->trial); n++)
+	for (int64 n = -plan_item(state, ITEM_SPARE_ROWS);
+		 n < wanted && state->chosen != NULL && !htable_trial_has_failed(&state->trial); n++)
 	{
 		TupleTableSlot *slot = ExecProcNode(state->chosen);
 
@@ -107,7 +126,7 @@ choose_plan(AdaptiveState *state)
 
 	Assert(tuplestore_tuple_count(state->held) == 0);
 	state->is_decided = true;
-	if (!wants_all && passes_trial(state, DatumGetInt64(wanted)))
+	if (!wants_all && budget_allows_trial(state) && passes_trial(state, DatumGetInt64(wanted)))
 		return;
 	tuplestore_clear(state->held);
 	state->chosen = lsecond(state->css.custom_ps);
@@ -179,7 +198,7 @@ explain_adaptive_join(CustomScanState *node, List *ancestors, ExplainState *es)
 	const AdaptiveState *state = (const AdaptiveState *) node;
 
 	if (es->costs)
-		ExplainPropertyInteger("Trial Rows", NULL, rows_of_trial(state), es);
+		ExplainPropertyInteger("Trial Rows", NULL, plan_item(state, ITEM_TRIAL_ROWS), es);
 	if (es->analyze)
 		ExplainPropertyInteger("Fallbacks", NULL, state->fallbacks, es);
 }
@@ -238,7 +257,9 @@ htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double
 	path->path.parallel_safe &= fallback->parallel_safe &&
 		is_parallel_safe(root, htable_wanted_rows_expression(root));
 	path->custom_paths = lappend(path->custom_paths, fallback);
-	path->custom_private = list_make1(makeInteger((int) Min(rows, INT_MAX)));
+	/* An Incremental Sort reads one more row, to see where its last group ends. */
+	path->custom_private = list_make2(makeInteger((int) Min(rows, INT_MAX)),
+									  makeInteger(!pathkeys_contained_in(root->sort_pathkeys, tried->pathkeys)));
 	return &path->path;
 }
 

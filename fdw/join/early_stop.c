@@ -16,6 +16,7 @@
 
 #include <math.h>
 
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
 #include "utils/selfuncs.h"
@@ -199,11 +200,11 @@ may_run_twice(PlannerInfo *root)
 	{
 		const RangeTblEntry *table = root->simple_rte_array[relid];
 
-		if (table->rtekind == RTE_SUBQUERY ||
+		if (table->rtekind == RTE_SUBQUERY || !htable_may_test_quals_twice(root->simple_rel_array[relid]) ||
 			contain_volatile_functions((Node *) list_make2(table->functions, table->values_lists)))
 			return false;
 	}
-	return !contain_volatile_functions((Node *) query->jointree);
+	return !contain_volatile_functions((Node *) query->jointree) && !contain_subplans((Node *) query->jointree);
 }
 
 /* Returns the rows that the scans may send on trial, or 0 if even their first read costs more than it may. */
@@ -244,6 +245,7 @@ htable_guard_risky_join_paths(PlannerInfo *root, RelOptInfo *rel)
 {
 	Path	   *safe = rel->cheapest_total_path;
 	List	   *paths = NIL;
+	bool		has_guarded = false;
 	ListCell   *lc;
 
 	if (!htable_enable_adaptive_join || root->tuple_fraction <= 0 || !bms_is_subset(root->all_baserels, rel->relids))
@@ -254,6 +256,15 @@ htable_guard_risky_join_paths(PlannerInfo *root, RelOptInfo *rel)
 
 		if (path != NULL)
 			paths = lappend(paths, path);
+		has_guarded |= path != lfirst(lc);
+	}
+	if (!has_guarded)
+		return;
+	/* add_path frees a path that a later one beats, such as a Gather.  Let that be a wrapper, not the fallback. */
+	foreach(lc, paths)
+	{
+		if (lfirst(lc) == safe)
+			lfirst(lc) = create_projection_path(root, rel, safe, safe->pathtarget);
 	}
 	rel->pathlist = paths;
 	set_cheapest(rel);

@@ -110,8 +110,21 @@ subtest 'a join returns the rows of only one of its plans' => sub {
 $db->do('CREATE SEQUENCE runs');
 is(outcome($db, "SELECT nextval('runs') $both_ends ORDER BY created DESC LIMIT 11"),
 	join('; ', sort 1 .. 11), 'volatile columns are not computed for discarded rows');
-is(fallbacks("SELECT o.id $join WHERE firm = 3 AND nextval('runs') > o.shop - c.id $last"), 'no adaptive join',
-	'a join with a volatile condition runs only once');
+is(fallbacks("SELECT o.id $join WHERE firm = 3 AND $_ > o.shop - c.id $last"), 'no adaptive join',
+	"a join with the condition $_ runs only once") for q{nextval('runs')}, q{(SELECT nextval('runs') + o.id)};
+
+with('SET LOCAL htable_fdw.examined_rows_limit = 5000', sub {
+	reads_at_most(5000, $_)
+		for "SELECT (SELECT o.id $join WHERE firm = f ORDER BY o.id LIMIT 1) FROM generate_series(20, 55, 5) f",
+		"SELECT o.id $join WHERE firm = 50 OR c.id = 0 ORDER BY o.id, o.id + c.id LIMIT 10";
+});
+
+# The cheapest plan for all rows is then a Gather, which displaces the lookups after they have become the fallback.
+with(join('; ', 'SET LOCAL max_parallel_workers_per_gather = 2',
+	map {"SET LOCAL $_ = 0"} qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size)), sub {
+	is(outcome($db, $_), outcome($db, s/orders/twin/r), $_) for "SELECT o.id, o.created $join WHERE firm = 3 $last",
+		"SELECT firm $join WHERE firm = 55 LIMIT 1", "SELECT EXISTS (SELECT $join WHERE firm = 55)";
+});
 
 subtest 'a page that is read many times' => sub {
 	my $each = 'FROM generate_series(0, 11) s';
@@ -152,6 +165,23 @@ is(outcome($db, 'FETCH 2 FROM page'), '11998,2; 11999,1', 'a page has a volatile
 is(outcome($db, q{SELECT currval('calls')}), 2, '... which is computed only for the rows that are fetched');
 $db->do('COMMIT');
 reads_at_most(300, "SELECT o.id, random() < 2 $join ORDER BY created DESC LIMIT 20");
+
+subtest 'the scans of partitions share a trial' => sub {
+	my @tables = map { $t->table("part_$_") } 0, 1;
+	$t->htool("drop\t$_") for @tables;
+	$db->do($_) for 'CREATE TABLE parted (LIKE twin) PARTITION BY RANGE (id)', map({ (
+		"CREATE TABLE part_$_ PARTITION OF parted (PRIMARY KEY (id)) FOR VALUES FROM ($_ * 6000) TO ($_ * 6000 + 6000)",
+		"CREATE INDEX ON part_$_ (customer); CREATE INDEX ON part_$_ (created)",
+		"INSERT INTO part_$_ SELECT * FROM twin WHERE id / 6000 = $_",
+		"SELECT htable_move('part_$_', 'hbase', '$tables[$_]')") } 0, 1), 'ANALYZE parted';
+	my $from = $join =~ s/orders/parted/r;
+	for my $sql (map { ("SELECT o.id $from WHERE firm = $_ $last", "SELECT firm $from WHERE firm = $_ LIMIT 2") } 0, 25)
+	{
+		is(outcome($db, $sql), outcome($db, $sql =~ s/parted/twin/r), $sql);
+	}
+	is(fallbacks("SELECT o.id $from WHERE firm = $_ $last"), $_ == 59 ? 0 : 1, "fallbacks for firm $_") for 25, 59;
+	$db->do("DROP INDEX part_${_}_customer_idx, part_${_}_created_idx") for 0, 1;
+};
 
 $db->do('UPDATE pg_class SET reltuples = -1 WHERE oid = $1::regclass', undef, 'orders');
 with(q{ALTER TABLE orders OPTIONS (use_remote_estimate 'off')}, sub {
