@@ -17,8 +17,11 @@
 
 #define CUSTOM_SCAN_NODE_NAME	"HBase Adaptive Join"
 
-/* Failed trials may pass on this fraction of the statement's budget.  They examine several times as many rows. */
-#define FAILED_TRIALS_SHARE_OF_BUDGET	(1.0 / 16)
+/*
+ * Once failed trials have passed on this fraction of the statement's budget, later ones shrink to this fraction.  Scans
+ * examine several times as many rows as they pass on.
+ */
+#define SMALL_SHARE	(1.0 / 16)
 
 /* Positions of the Integers in custom_private. */
 typedef enum AdaptivePlanItem
@@ -90,11 +93,14 @@ plan_item(const AdaptiveState *state, AdaptivePlanItem item)
 }
 
 /* In a correlated subquery, failed trials must not use up the budget that the lookups need. */
-static bool
-budget_allows_trial(const AdaptiveState *state)
+static int
+rows_of_next_trial(const AdaptiveState *state)
 {
-	return htable_examined_rows_limit < 0 || (double) state->fallbacks * plan_item(state, ITEM_TRIAL_ROWS) <=
-		FAILED_TRIALS_SHARE_OF_BUDGET * htable_examined_rows_limit;
+	int			rows = plan_item(state, ITEM_TRIAL_ROWS);
+	double		wasted = (double) state->fallbacks * rows;
+
+	return htable_examined_rows_limit >= 0 && wasted > SMALL_SHARE * htable_examined_rows_limit ?
+		(int) (SMALL_SHARE * rows) : rows;
 }
 
 /* Holds back the first plan's first rows.  Returns false if its scans have reached their limit. */
@@ -102,7 +108,7 @@ static bool
 passes_trial(AdaptiveState *state, int64 wanted)
 {
 	state->chosen = linitial(state->css.custom_ps);
-	state->trial.rows_left = plan_item(state, ITEM_TRIAL_ROWS);
+	state->trial.rows_left = rows_of_next_trial(state);
 	set_trial_of_scans(state, &state->trial);
 	for (int64 n = -plan_item(state, ITEM_SPARE_ROWS);
 		 n < wanted && state->chosen != NULL && !htable_trial_has_failed(&state->trial); n++)
@@ -126,7 +132,7 @@ choose_plan(AdaptiveState *state)
 
 	Assert(tuplestore_tuple_count(state->held) == 0);
 	state->is_decided = true;
-	if (!wants_all && budget_allows_trial(state) && passes_trial(state, DatumGetInt64(wanted)))
+	if (!wants_all && passes_trial(state, DatumGetInt64(wanted)))
 		return;
 	tuplestore_clear(state->held);
 	state->chosen = lsecond(state->css.custom_ps);

@@ -615,6 +615,8 @@ rescan_cache_open(HtableSource *source, HtableRequest *request)
 		fill_row_cache(spool, *request);
 	if (request->is_empty || spool->context == NULL)
 		return open_input(spool, request);
+	/* Cached rows cost HBase nothing, so an adaptive join has no reason to give this scan up. */
+	source->desc->trial = NULL;
 	foreach(lc, spool->keys)
 	{
 		CacheHashKey *key = lfirst(lc);

@@ -119,6 +119,11 @@ with('SET LOCAL htable_fdw.examined_rows_limit = 5000', sub {
 		"SELECT o.id $join WHERE firm = 50 OR c.id = 0 ORDER BY o.id, o.id + c.id LIMIT 10";
 });
 
+with('SET LOCAL htable_fdw.examined_rows_limit = 12000', sub {
+	reads_at_most(8000, "SELECT count((SELECT o.id $join WHERE firm = f $last))"
+		. ' FROM unnest(array_fill(50, ARRAY[8]) || array_fill(59, ARRAY[50])) f');
+});
+
 # The cheapest plan for all rows is then a Gather, which displaces the lookups after they have become the fallback.
 with(join('; ', 'SET LOCAL max_parallel_workers_per_gather = 2',
 	map {"SET LOCAL $_ = 0"} qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size)), sub {
