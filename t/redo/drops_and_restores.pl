@@ -192,5 +192,18 @@ is(messages_of($pg->db, $finish) . $pg->value('SELECT count(DISTINCT note) FROM 
 $pg->run('DROP INDEX credit_note_idx');
 
 $_->finish for $older, values %copies;
+
+# Without preloading, the first session that loads the library starts the search for unsent COMMITs.
+my $young = HTableNode->new('young', shared_preload_libraries => '');
+$young->stop;
+$young->start;
+my $dropper = $young->session;
+$dropper->do(q{BEGIN; SET LOCAL deadlock_timeout = '10ms'; LOCK htable_redo});
+$dropper->do(q{LOAD 'htable_fdw'});
+ok(eventually(sub { $young->value('SELECT count(*) FROM pg_locks WHERE NOT granted') }, 10),
+	'a search waits for a lock on htable_redo');
+is(state_of($dropper, 'DROP EXTENSION htable_fdw; COMMIT') . ($young->logged =~ /deadlock/), '',
+	'... and does not deadlock with DROP EXTENSION');
+$young->finish;
 $t->finish;
 done_testing;
