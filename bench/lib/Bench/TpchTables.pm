@@ -130,19 +130,19 @@ sub load_phoenix
 	return;
 }
 
-# Loads all tables.  With $keep, the tables of the last run are reused if they have this scale.
+# Loads all tables.  With $option{keep}, the tables of the last run are reused if they have this scale.
 sub load
 {
-	my ($db, $phoenix, $scale, $keep) = @_;
+	my ($db, $phoenix, $scale, %option) = @_;
 	my $loaded = $db->selectrow_array("SELECT obj_description(to_regnamespace('tpch_local'), 'pg_namespace')");
-	return if $keep && ($loaded // '') eq $scale;
+	return if $option{keep} && ($loaded // '') eq $scale;
 
 	my $folder = File::Temp->newdir;
 	system($ENV{TPCH_GENERATOR}, '--scale-factor', $scale, '--output-dir', "$folder") == 0
 		or die "the generator failed\n";
 	$db->do($_) for 'CREATE EXTENSION IF NOT EXISTS htable_fdw', 'DROP SERVER IF EXISTS tpch CASCADE',
-		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}',"
-		. " move_layout 'packed')",
+		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}'"
+		. ($option{packed} ? ", move_layout 'packed')" : ')'),
 		'CREATE USER MAPPING FOR CURRENT_USER SERVER tpch',
 		map { ("DROP SCHEMA IF EXISTS tpch_$_ CASCADE", "CREATE SCHEMA tpch_$_") } qw(local foreign packed phoenix);
 	foreach my $table (names())
@@ -150,7 +150,7 @@ sub load
 		print {*STDERR} "loading $table\n";
 		load_local($db, $table, "$folder/$table.tbl");
 		load_foreign($db, $table, $scale);
-		load_packed($db, $table);
+		load_packed($db, $table) if $option{packed};
 		load_phoenix($db, $phoenix, $table, $scale) if $phoenix;
 	}
 	# The subqueries of queries 17 and 20 search by these columns.
