@@ -199,7 +199,7 @@ $young->stop;
 $young->start;
 my $dropper = $young->session;
 $dropper->do(q{BEGIN; SET LOCAL deadlock_timeout = '10ms'; LOCK htable_redo});
-$dropper->do(q{LOAD 'htable_fdw'});
+$_->do(q{LOAD 'htable_fdw'}) for $dropper, $young->db;
 ok(eventually(sub { $young->value('SELECT count(*) FROM pg_locks WHERE NOT granted') }, 10),
 	'a search waits for a lock on htable_redo');
 is(state_of($dropper, 'DROP EXTENSION htable_fdw; COMMIT') . ($young->logged =~ /deadlock/), '',
