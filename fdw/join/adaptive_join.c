@@ -23,10 +23,14 @@
  */
 #define SMALL_SHARE	(1.0 / 16)
 
+/* A scan fills its cache only after it has read many rows, so together these take at least this many whole scans. */
+#define SCANS_UNTIL_CACHED	2.0
+
 /* Positions of the Integers in custom_private. */
 typedef enum AdaptivePlanItem
 {
 	ITEM_TRIAL_ROWS,			/* Rows that the scans may pass on in a trial. */
+	ITEM_SCAN_ROWS,				/* Rows that the scans examine if they read to their end. */
 	ITEM_SPARE_ROWS				/* Rows that the parent node takes beyond those of the LIMIT. */
 } AdaptivePlanItem;
 
@@ -41,6 +45,7 @@ typedef struct AdaptiveState
 	bool		is_decided;
 	PlanState  *chosen;			/* Supplies the rows after the held ones; NULL if there are none. */
 	int64		fallbacks;		/* Executions that have needed the second plan. */
+	int64		fallbacks_in_a_row;	/* Those of them since the last successful trial. */
 } AdaptiveState;
 
 /* ---- the trial ---- */
@@ -92,23 +97,35 @@ plan_item(const AdaptiveState *state, AdaptivePlanItem item)
 	return intVal(list_nth(((const CustomScan *) state->css.ss.ps.plan)->custom_private, item));
 }
 
-/* In a correlated subquery, failed trials must not use up the budget that the lookups need. */
+/*
+ * In a correlated subquery, failed trials must not use up the budget that the lookups need.  So they shrink.  Since
+ * even the smallest costs a response, they also become ever rarer while they keep failing.  Returns 0 for no trial.
+ *
+ * A budget that suffices for caching the tables gets full trials.  The time that these take makes the scans fill their
+ * caches, after which no execution reads from HBase.
+ */
 static int
 rows_of_next_trial(const AdaptiveState *state)
 {
 	int			rows = plan_item(state, ITEM_TRIAL_ROWS);
-	double		wasted = (double) state->fallbacks * rows;
+	double		budget = htable_examined_rows_limit;
+	bool		is_power_of_two_or_zero = (state->fallbacks_in_a_row & (state->fallbacks_in_a_row - 1)) == 0;
 
-	return htable_examined_rows_limit >= 0 && wasted > SMALL_SHARE * htable_examined_rows_limit ?
-		(int) (SMALL_SHARE * rows) : rows;
+	Assert(state->fallbacks_in_a_row <= state->fallbacks);
+	if (budget < 0 || budget >= SCANS_UNTIL_CACHED * plan_item(state, ITEM_SCAN_ROWS) ||
+		(double) state->fallbacks * rows <= SMALL_SHARE * budget)
+		return rows;
+	return is_power_of_two_or_zero ? (int) (SMALL_SHARE * rows) : 0;
 }
 
 /* Holds back the first plan's first rows.  Returns false if its scans have reached their limit. */
 static bool
 passes_trial(AdaptiveState *state, int64 wanted)
 {
-	state->chosen = linitial(state->css.custom_ps);
 	state->trial.rows_left = rows_of_next_trial(state);
+	if (state->trial.rows_left == 0)
+		return false;
+	state->chosen = linitial(state->css.custom_ps);
 	set_trial_of_scans(state, &state->trial);
 	for (int64 n = -plan_item(state, ITEM_SPARE_ROWS);
 		 n < wanted && state->chosen != NULL && !htable_trial_has_failed(&state->trial); n++)
@@ -133,10 +150,14 @@ choose_plan(AdaptiveState *state)
 	Assert(tuplestore_tuple_count(state->held) == 0);
 	state->is_decided = true;
 	if (!wants_all && passes_trial(state, DatumGetInt64(wanted)))
+	{
+		state->fallbacks_in_a_row = 0;
 		return;
+	}
 	tuplestore_clear(state->held);
 	state->chosen = lsecond(state->css.custom_ps);
 	state->fallbacks++;
+	state->fallbacks_in_a_row++;
 }
 
 /* ---- running ---- */
@@ -251,7 +272,7 @@ static const CustomPathMethods path_methods = {
 };
 
 Path *
-htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows)
+htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows, double all_rows)
 {
 	CustomPath *path = htable_pass_through_path(tried, &path_methods);
 
@@ -264,7 +285,7 @@ htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double
 		is_parallel_safe(root, htable_wanted_rows_expression(root));
 	path->custom_paths = lappend(path->custom_paths, fallback);
 	/* An Incremental Sort reads one more row, to see where its last group ends. */
-	path->custom_private = list_make2(makeInteger((int) Min(rows, INT_MAX)),
+	path->custom_private = list_make3(makeInteger((int) Min(rows, INT_MAX)), makeInteger((int) Min(all_rows, INT_MAX)),
 									  makeInteger(!pathkeys_contained_in(root->sort_pathkeys, tried->pathkeys)));
 	return &path->path;
 }

@@ -237,7 +237,7 @@ guard_path(PlannerInfo *root, Path *path, Path *safe)
 	if (!may_run_twice(root))
 		return may_fail(&scans) ? NULL : path;
 	rows = rows_of_trial(&scans, safe);
-	return rows > 0 ? htable_adaptive_join_path(root, path, safe, rows) : NULL;
+	return rows > 0 ? htable_adaptive_join_path(root, path, safe, rows, scans.examined) : NULL;
 }
 
 void

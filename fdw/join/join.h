@@ -33,8 +33,11 @@ extern void htable_add_lookup_join_paths(PlannerInfo *root, RelOptInfo *rel, Rel
 /* Limits the loss of the paths of the query's last join that rely on finding rare matches early. */
 extern void htable_guard_risky_join_paths(PlannerInfo *root, RelOptInfo *rel);
 
-/* Returns a path that runs `tried`, but turns to `fallback` if its scans pass on `rows` without filling the LIMIT. */
-extern Path *htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows);
+/*
+ * Returns a path that runs `tried`, but turns to `fallback` if its scans pass on `rows` without filling the LIMIT.
+ * They would examine `all_rows` if they read to their end.
+ */
+extern Path *htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows, double all_rows);
 extern void htable_adaptive_join_init(void);
 
 /* Wraps the outer path in the read-ahead node; returns NULL if the node cannot pass on that path's columns. */

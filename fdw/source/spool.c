@@ -289,8 +289,9 @@ should_fill_cache(RescanCacheStage *spool, const HtableRequest *request)
 
 	if (!spool->has_rerun || spool->context != NULL || spool->is_uncacheable || spool->too_large)
 		return false;
-	/* The batches of an index may stay within a budget that the table exceeds. */
-	if (charge != NULL && request->batch != NULL && reads_in_index_order(spool) &&
+	/* The batches of an index, or an adaptive join's trials, may stay within a budget that the table exceeds. */
+	if (charge != NULL &&
+		((request->batch != NULL && reads_in_index_order(spool)) || spool->source.desc->trial != NULL) &&
 		planned_cache_estimate(spool, HTABLE_SPOOL_ROWS_READ) > charge(0))
 		return false;
 	spool->by_time = !caching_beats_rescanning(spool);

@@ -124,6 +124,18 @@ with('SET LOCAL htable_fdw.examined_rows_limit = 12000', sub {
 		. ' FROM unnest(array_fill(50, ARRAY[8]) || array_fill(59, ARRAY[50])) f');
 });
 
+# No firm above 59 has customers, so their lookups cost nothing.  The budget is too small for caching the table.
+with('SET LOCAL htable_fdw.examined_rows_limit = 11000', sub {
+	my $first = "SELECT count((SELECT o.id $join WHERE firm = f ORDER BY o.id LIMIT 1))";
+	reads_at_most(3000, "$first FROM generate_series(60, 259) f");
+	reads_at_most(8000, "$first FROM unnest(ARRAY(SELECT n % 2 * 99 FROM generate_series(1, 60) n)) f");
+});
+
+with('SET LOCAL htable_fdw.examined_rows_limit = 30000; SET LOCAL htable_fdw.enable_keep_rows = off', sub {
+	is(fallbacks("SELECT count((SELECT o.id $join WHERE firm = f ORDER BY o.id LIMIT 1))"
+		. ' FROM unnest(array_fill(50, ARRAY[9]) || 1) f'), 9, 'a budget of two whole scans leaves the trials whole');
+});
+
 # The cheapest plan for all rows is then a Gather, which displaces the lookups after they have become the fallback.
 with(join('; ', 'SET LOCAL max_parallel_workers_per_gather = 2',
 	map {"SET LOCAL $_ = 0"} qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size)), sub {
