@@ -98,11 +98,11 @@ plan_item(const AdaptiveState *state, AdaptivePlanItem item)
 }
 
 /*
- * In a correlated subquery, failed trials must not use up the budget that the lookups need.  So they shrink.  Since
- * even the smallest costs a response, they also become ever rarer while they keep failing.  Returns 0 for no trial.
+ * In a correlated subquery, failed trials must not use up the budget that the lookups need.  So they shrink, down
+ * to a scan's first response, and become ever rarer while they keep failing.  Returns 0 for no trial.
  *
  * A budget that suffices for caching the tables gets full trials.  The time that these take makes the scans fill their
- * caches, after which no execution reads from HBase.
+ * caches, if they can be cached.  Without such trials, the lookups could exceed a budget that the scans alone meet.
  */
 static int
 rows_of_next_trial(const AdaptiveState *state)
@@ -115,7 +115,7 @@ rows_of_next_trial(const AdaptiveState *state)
 	if (budget < 0 || budget >= SCANS_UNTIL_CACHED * plan_item(state, ITEM_SCAN_ROWS) ||
 		(double) state->fallbacks * rows <= SMALL_SHARE * budget)
 		return rows;
-	return is_power_of_two_or_zero ? (int) (SMALL_SHARE * rows) : 0;
+	return is_power_of_two_or_zero ? (int) Min(rows, Max(SMALL_SHARE * rows, HTABLE_READ_COST_IN_ROWS)) : 0;
 }
 
 /* Holds back the first plan's first rows.  Returns false if its scans have reached their limit. */

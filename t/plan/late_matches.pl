@@ -129,6 +129,8 @@ with('SET LOCAL htable_fdw.examined_rows_limit = 11000', sub {
 	my $first = "SELECT count((SELECT o.id $join WHERE firm = f ORDER BY o.id LIMIT 1))";
 	reads_at_most(3000, "$first FROM generate_series(60, 259) f");
 	reads_at_most(8000, "$first FROM unnest(ARRAY(SELECT n % 2 * 99 FROM generate_series(1, 60) n)) f");
+	reads_at_most(11000, ($first =~ s/WHERE/WHERE c.id >= 5 AND/r)
+		. ' FROM unnest(array_fill(3, ARRAY[4]) || array_fill(0, ARRAY[40])) f');
 });
 
 with('SET LOCAL htable_fdw.examined_rows_limit = 30000; SET LOCAL htable_fdw.enable_keep_rows = off', sub {
