@@ -29,7 +29,7 @@ use Time::HiRes ();
 our @EXPORT_OK = qw(
 	escape put quote_copy sqlstate_of messages_of now_ms wait_for how_many release_is_before release_is_alpha
 	explain_text explain_values memory_kb descriptors child_processes keep_server_log
-	raw_reads_omit_expired_cells
+	raw_reads_omit_expired_cells compare_versions
 );
 
 our $SERVER = 'hbase';
@@ -157,12 +157,18 @@ sub how_many
 	return $ENV{$name} // ($ENV{HTABLE_TEST_ALL} ? $all : $few);
 }
 
+# Works as <=> for versions such as '1.10' or '2.6.4-hadoop3', by their first three numbers.
+sub compare_versions
+{
+	my @numbers = map { sprintf '%03d%03d%03d', /^(\d+)\.(\d+)/, /^\d+\.\d+\.(\d+)/ ? $1 : 0 } @_;
+	return $numbers[0] <=> $numbers[1];
+}
+
 # Is the HBase under test older than a release such as '2.3' or '2.4.10'?
 sub release_is_before
 {
 	my ($release) = @_;
-	my @numbers = map { sprintf '%03d%03d%03d', /^(\d+)\.(\d+)/, /^\d+\.\d+\.(\d+)/ ? $1 : 0 } _need('HTABLE_HBASE_RELEASE'), $release;
-	return $numbers[0] < $numbers[1];
+	return compare_versions(_need('HTABLE_HBASE_RELEASE'), $release) < 0;
 }
 
 sub raw_reads_omit_expired_cells

@@ -13,7 +13,8 @@ RELEASES='1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
     1.5:1545132dca22fce0eb3242bb93f39de7d7bcd86f
     1.6:34d62b8edfb46f42e43ea158c34149f6c3b2390e
     1.7:076a06bcc09f03318d82dba47f3801bef8164290
-    1.8:dc4892e6e2a7fa1f48167134fc5c10f77eb6e9fa'
+    1.8:dc4892e6e2a7fa1f48167134fc5c10f77eb6e9fa
+    1.9:832e0abf3c265c84a9d15b6777aa4034015115e8'
 
 release_last() {
     local last=${RELEASES##*[[:space:]]}
