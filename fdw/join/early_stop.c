@@ -7,15 +7,18 @@
  * plan for all rows may instead look the matches up by their keys, which costs the same wherever they lie.
  *
  * No statistics tell where the matches lie.  So an adaptive join tries the scan until it has read as much as the
- * lookups would, and then turns to these.  It thus examines at most about twice the rows of the scan alone, and its
- * worst case grows with the matches rather than with the table.  It is worth planning if the scan's worst case loses by
- * a larger factor than the lookups do against its best case, or is an error.  A scan without an index is limited only
- * on statistics.
+ * lookups are expected to, or as the lookup of the most common value would, and then turns to the lookups.  Its worst
+ * case thus grows with the matches rather than with the table.  The lookups have no limit: they cost more than the scan
+ * alone if they find far more rows than the statistics suggest.
+ *
+ * An adaptive join is worth planning if the scan's worst case loses by a larger factor than the lookups do against its
+ * best case, or is an error.  A scan without an index is limited only on statistics.
  */
 #include "join.h"
 
 #include <math.h>
 
+#include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
@@ -29,7 +32,7 @@
 
 /*
  * A trial by an index gets this fraction of the lookups' rows.  It ends before the batch that would exceed them, when
- * it has read a quarter of what the scan alone would.  So the adaptive join still costs less than twice the scan.
+ * it has read a quarter of what the scan alone would.  So it costs less than twice the scan, even with those lookups.
  */
 #define TRIAL_SHARE_BY_INDEX	(2.0 / 3)
 
@@ -76,26 +79,79 @@ add_foreign_scan(PlannerInfo *root, const ForeignPath *path, OuterScans *scans)
 	}
 }
 
+/* Returns the children of an Append or a custom scan; NIL for other paths. */
+static const List *
+listed_subpaths(const Path *path)
+{
+	if (IsA(path, CustomPath))
+		return ((const CustomPath *) path)->custom_paths;
+	if (IsA(path, AppendPath))
+		return ((const AppendPath *) path)->subpaths;
+	return IsA(path, MergeAppendPath) ? ((const MergeAppendPath *) path)->subpaths : NIL;
+}
+
 /* Descends only through the nodes that pass their first rows on before they have read all. */
 static void
 find_outer_scans(PlannerInfo *root, const Path *path, OuterScans *scans)
 {
-	const List *children = NIL;
+	const List *children = listed_subpaths(path);
 	const ListCell *lc;
 
 	if (IsA(path, NestPath) || IsA(path, HashPath) ||
 		(IsA(path, MergePath) && ((const MergePath *) path)->outersortkeys == NIL))
 		children = list_make1(((const JoinPath *) path)->outerjoinpath);
-	else if (IsA(path, CustomPath))
-		children = ((const CustomPath *) path)->custom_paths;
-	else if (IsA(path, AppendPath))
-		children = ((const AppendPath *) path)->subpaths;
-	else if (IsA(path, MergeAppendPath))
-		children = ((const MergeAppendPath *) path)->subpaths;
 	else if (htable_is_scan_path(path))
 		add_foreign_scan(root, (const ForeignPath *) path, scans);
 	foreach(lc, children)
 		find_outer_scans(root, lfirst(lc), scans);
+}
+
+/*
+ * Returns the rows that a parameterized scan finds for the most common value of its most selective join column, or 0
+ * if the statistics have no such value.
+ */
+static double
+rows_of_largest_lookup(PlannerInfo *root, const Path *scan)
+{
+	Selectivity least = INFINITY;
+	ListCell   *lc;
+
+	foreach(lc, scan->param_info->ppi_clauses)
+	{
+		const RestrictInfo *clause = lfirst(lc);
+		Selectivity most_common;
+
+		if (clause->mergeopfamilies == NIL)
+			continue;
+		estimate_hash_bucket_stats(root, bms_overlap(clause->left_relids, scan->parent->relids) ?
+								   get_leftop(clause->clause) : get_rightop(clause->clause), 1, &most_common,
+								   &(Selectivity) {0});
+		least = Min(least, most_common);
+	}
+	return isinf(least) ? 0 : least * scan->parent->tuples;
+}
+
+/* Adds that up for all lookups of a path in foreign tables and their partitions.  Its cost assumes average values. */
+static double
+rows_of_largest_lookups(PlannerInfo *root, const Path *path)
+{
+	const List *children = listed_subpaths(path);
+	const ListCell *lc;
+	double		rows = 0;
+
+	if (IsA(path, NestPath) || IsA(path, HashPath) || IsA(path, MergePath))
+		children = list_make2(((const JoinPath *) path)->outerjoinpath, ((const JoinPath *) path)->innerjoinpath);
+	else if (IsA(path, MemoizePath))
+		children = list_make1(((const MemoizePath *) path)->subpath);
+	else if (IsA(path, MaterialPath))
+		children = list_make1(((const MaterialPath *) path)->subpath);
+	else if (IsA(path, GatherPath))
+		children = list_make1(((const GatherPath *) path)->subpath);
+	else if (htable_is_scan_path(path) && path->param_info != NULL)
+		rows = rows_of_largest_lookup(root, path);
+	foreach(lc, children)
+		rows += rows_of_largest_lookups(root, lfirst(lc));
+	return rows;
 }
 
 /* Do the clauses test only columns that have statistics?  PostgreSQL takes most other filters to be very selective. */
@@ -185,35 +241,77 @@ is_too_risky(PlannerInfo *root, const Path *path, const OuterScans *scans, const
 }
 
 /*
+ * Does the wrapper return the same rows to two scans that are open at once?  Others may consume their source, as
+ * file_fdw does with a pipe or a program's input.
+ */
+static bool
+wrapper_may_scan_twice(Oid serverid)
+{
+	Oid			handler = GetForeignDataWrapper(GetForeignServer(serverid)->fdwid)->fdwhandler;
+
+	return htable_is_ours(GetFdwRoutine(handler)) || strcmp(get_func_name(handler), "postgres_fdw_handler") == 0;
+}
+
+/* Lists the relations that two plans can read independently.  PostgreSQL cannot make two plans of one subquery. */
+static bool
+may_scan_twice(const RelOptInfo *rel, const RangeTblEntry *table)
+{
+	switch (table->rtekind)
+	{
+		case RTE_RELATION:
+			return (table->tablesample == NULL || table->tablesample->repeatable != NULL) &&
+				(table->relkind != RELKIND_FOREIGN_TABLE || wrapper_may_scan_twice(rel->serverid));
+		case RTE_CTE:
+			/* The work table of a recursive query has a single read pointer (WorkTableScanNext). */
+			return !table->self_reference;
+		case RTE_FUNCTION:
+		case RTE_NAMEDTUPLESTORE:
+		case RTE_RESULT:
+		case RTE_TABLEFUNC:
+		case RTE_VALUES:
+			return true;
+		default:
+			return false;
+	}
+}
+
+/*
  * May the join have two plans, and run both?  The number of wanted rows must be known, and nothing may lock rows or
- * have side effects.  PostgreSQL cannot make two plans of one subquery.
+ * have side effects.
  */
 static bool
 may_run_twice(PlannerInfo *root)
 {
 	const Query *query = root->parse;
+	List	   *expressions = list_make1(query->jointree);
 
 	if (query->limitCount != NULL ? !htable_limit_counts_joined_rows(root) :
 		!htable_may_stop_early(root, root->sort_pathkeys) || query->commandType != CMD_SELECT || root->rowMarks != NIL)
 		return false;
-	for (int relid = -1; (relid = bms_next_member(root->all_baserels, relid)) >= 0;)
+	/* These relations include partitions and inheritance children. */
+	for (int relid = 1; relid < root->simple_rel_array_size; relid++)
 	{
+		const RelOptInfo *rel = root->simple_rel_array[relid];
 		const RangeTblEntry *table = root->simple_rte_array[relid];
 
-		if (table->rtekind == RTE_SUBQUERY || !htable_may_test_quals_twice(root->simple_rel_array[relid]) ||
-			contain_volatile_functions((Node *) list_make2(table->functions, table->values_lists)))
+		if (rel == NULL || !IS_SIMPLE_REL(rel))
+			continue;
+		if (!may_scan_twice(rel, table) || !htable_may_test_quals_twice(rel))
 			return false;
+		expressions = lappend(expressions,
+							  list_make4(table->functions, table->values_lists, table->tablefunc, table->tablesample));
 	}
-	return !contain_volatile_functions((Node *) query->jointree) && !contain_subplans((Node *) query->jointree);
+	return !contain_volatile_functions((Node *) expressions) && !contain_subplans((Node *) expressions);
 }
 
 /* Returns the rows that the scans may send on trial, or 0 if even their first read costs more than it may. */
 static double
-rows_of_trial(const OuterScans *scans, const Path *safe)
+rows_of_trial(PlannerInfo *root, const OuterScans *scans, const Path *safe)
 {
 	double		lookups = rows_examined_by_lookups(safe->total_cost);
 	double		room = TRIAL_SHARE_OF_BUDGET * (examined_rows_budget() - lookups);
-	double		rows = Min(scans->uses_index ? TRIAL_SHARE_BY_INDEX * lookups : lookups, room) *
+	double		worst = Max(lookups, ROWS_EXAMINED_PER_ENTRY * rows_of_largest_lookups(root, safe));
+	double		rows = Min(scans->uses_index ? TRIAL_SHARE_BY_INDEX * worst : worst, room) *
 		scans->sent / scans->examined;
 
 	if (scans->uses_index)
@@ -236,7 +334,7 @@ guard_path(PlannerInfo *root, Path *path, Path *safe)
 		return path;
 	if (!may_run_twice(root))
 		return may_fail(&scans) ? NULL : path;
-	rows = rows_of_trial(&scans, safe);
+	rows = rows_of_trial(root, &scans, safe);
 	return rows > 0 ? htable_adaptive_join_path(root, path, safe, rows, scans.examined) : NULL;
 }
 

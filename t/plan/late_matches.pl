@@ -113,6 +113,46 @@ is(outcome($db, "SELECT nextval('runs') $both_ends ORDER BY created DESC LIMIT 1
 is(fallbacks("SELECT o.id $join WHERE firm = 3 AND $_ > o.shop - c.id $last"), 'no adaptive join',
 	"a join with the condition $_ runs only once") for q{nextval('runs')}, q{(SELECT nextval('runs') + o.id)};
 
+subtest 'a recursive query follows its whole chain' => sub {
+	my $next = 'JOIN orders o ON o.customer = chain.id';
+	for my $step ((map {"SELECT o.id FROM chain $next $_"} $last, 'ORDER BY o.id DESC LIMIT 1', 'ORDER BY o.id LIMIT 2'),
+		"SELECT o.id / 10 * 10 FROM chain $next LIMIT 1",
+		"WITH seen AS MATERIALIZED (TABLE chain) SELECT o.id FROM seen chain $next $last")
+	{
+		my $sql = "WITH RECURSIVE chain AS (SELECT 4 AS id UNION ALL ($step)) TABLE chain";
+		is(outcome($db, $sql), outcome($db, $sql =~ s/orders/twin/r), $step);
+	}
+};
+
+subtest 'only a relation that can be read twice gets two plans' => sub {
+	my $page = sub {"SELECT o.id FROM $_[0] JOIN orders o ON o.customer = c.id $last"};
+	my $xml = sub {
+		"(SELECT * FROM XMLTABLE('/a' PASSING xmlelement(NAME a, $_[0]) COLUMNS id int PATH '.') WHERE id < 999) c";
+	};
+	my $sample = '(SELECT * FROM customer TABLESAMPLE BERNOULLI (100) %s WHERE firm = 3) c';
+	my $has_xml = outcome($db, q{SELECT '<a/>'::xml}) eq '<a/>';
+	is(fallbacks($page->($_)), 1, $_) for 'generate_series(60, 79) c (id)',
+		'(VALUES ' . join(', ', map {"($_)"} 60 .. 79) . ') c (id)', sprintf($sample, 'REPEATABLE (1)'),
+		$has_xml ? $xml->(60) : ();
+	is(fallbacks('WITH c AS MATERIALIZED (SELECT id FROM customer WHERE firm = 3) ' . $page->('c')), 1, 'a WITH query');
+	is(fallbacks($page->($_)), 'no adaptive join', $_) for sprintf($sample, ''),
+		$has_xml ? $xml->(q{nextval('runs')}) : (), q{unnest(ARRAY[60, nextval('runs')::int]) c (id)};
+	is(fallbacks('SELECT (' . $page->(q{unnest(ARRAY[60, (SELECT nextval('runs')::int + n)]) c (id)})
+		. ') FROM generate_series(1, 2) n'), 'no adaptive join', 'a function with a correlated subquery');
+
+	return if outcome($db, q{SELECT count(*) FROM pg_available_extensions WHERE name ~ '^(file|postgres)_fdw$'}) != 2;
+	$db->do(q{BEGIN; CREATE EXTENSION file_fdw; CREATE SERVER files FOREIGN DATA WRAPPER file_fdw;
+		CREATE FOREIGN TABLE piped (id int) SERVER files OPTIONS (program 'seq 60 79'); ANALYZE piped;
+		CREATE TABLE heir (id int); CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw;
+		CREATE USER MAPPING FOR PUBLIC SERVER remote; CREATE FOREIGN TABLE remote (id int) SERVER remote});
+	is(fallbacks($page->('piped c')), 'no adaptive join', "another wrapper's table");
+	$db->do('ANALYZE heir; ALTER FOREIGN TABLE piped INHERIT heir');
+	is(fallbacks($page->('heir c')), 'no adaptive join', '... also as a child');
+	like(plan_of($db, $page->('(SELECT * FROM remote WHERE id < 80 AND id > 59) c'), 'COSTS OFF'), qr/Adaptive Join/,
+		'... except for that of postgres_fdw');
+	$db->do('ROLLBACK');
+};
+
 with('SET LOCAL htable_fdw.examined_rows_limit = 5000', sub {
 	reads_at_most(5000, $_)
 		for "SELECT (SELECT o.id $join WHERE firm = f ORDER BY o.id LIMIT 1) FROM generate_series(20, 55, 5) f",
@@ -200,6 +240,29 @@ subtest 'the scans of partitions share a trial' => sub {
 	}
 	is(fallbacks("SELECT o.id $from WHERE firm = $_ $last"), $_ == 59 ? 0 : 1, "fallbacks for firm $_") for 25, 59;
 	$db->do("DROP INDEX part_${_}_customer_idx, part_${_}_created_idx") for 0, 1;
+};
+
+# Customer 7 has a quarter of these orders, and has placed the last one 150 orders ago.
+subtest 'the page of a large customer costs no more than the scan alone' => sub {
+	my @tables = map { $t->table("skewed_$_") } 0, 1;
+	$t->htool("drop\t$_") for @tables;
+	$db->do($_) for 'CREATE TABLE skewed (LIKE twin) PARTITION BY RANGE (id)', map({ (
+		"CREATE TABLE skewed_$_ PARTITION OF skewed (PRIMARY KEY (id)) FOR VALUES FROM ($_ * 6000) TO ($_ * 6000 + 6000)",
+		"CREATE INDEX skewed_${_}_customer ON skewed_$_ (customer); CREATE INDEX skewed_${_}_created ON skewed_$_ (created)",
+		"INSERT INTO skewed_$_ SELECT id, CASE WHEN (12850 - id) / 250 % 4 = 0 THEN 7 ELSE customer END, seller, shop,"
+			. " created, status FROM twin WHERE id / 6000 = $_",
+		"SELECT htable_move('skewed_$_', 'hbase', '$tables[$_]')") } 0, 1), 'ANALYZE skewed';
+	for my $table (qw(skewed_1 skewed))
+	{
+		my $sql = "SELECT o.id $join WHERE firm = 0 $last" =~ s/orders/$table/r;
+		is(outcome($db, $sql) . ' ' . fallbacks($sql), '11850 0', "$table: the trial finds the order");
+		is(fallbacks($sql =~ s/firm = 0/firm = 31/r), 1, '... and still ends for a former customer');
+	}
+	$db->do('CREATE TABLE tenant AS SELECT *, 0 AS shop FROM customer; CREATE TABLE shops AS SELECT 0 AS id;'
+		. ' ANALYZE tenant, shops');
+	is(fallbacks("SELECT o.id $_ WHERE firm = 3 $last"), 1, "a join column with one value prolongs no trial: $_")
+		for 'FROM orders o JOIN tenant c ON c.id = o.customer AND c.shop = o.shop', "$join JOIN shops s ON s.id = o.shop";
+	$db->do("DROP INDEX skewed_${_}_customer, skewed_${_}_created") for 0, 1;
 };
 
 $db->do('UPDATE pg_class SET reltuples = -1 WHERE oid = $1::regclass', undef, 'orders');
