@@ -23,6 +23,10 @@
 /* In a key, the format epoch_milliseconds has a fixed width. */
 #define EPOCH_KEY_DIGITS	13
 
+/* Seconds since 1970, from 2004 to 2100.  Counters often begin at 1000000000, after shorter numbers. */
+#define FIRST_EPOCH_SECOND	"1100000000"
+#define LAST_EPOCH_SECOND	"4102444799"
+
 /* The default of "null-string-literal" in Flink's HBase connector. */
 #define FLINK_NULL		"null"
 
@@ -91,18 +95,46 @@ htable_evidence_classify(HtableEvidence *evidence, rc_bytes name)
 		forget_type(evidence);
 }
 
+/* Other numbers may have one width only by chance, and a lookup by a padded format would miss those of another. */
+static bool
+all_are_epoch_seconds(const HtableEvidence *evidence)
+{
+	for (const rc_bytes *value = evidence->seen; value < evidence->seen + evidence->values; value++)
+		if (value->len != strlen(FIRST_EPOCH_SECOND) || memcmp(value->data, FIRST_EPOCH_SECOND, value->len) < 0 ||
+			memcmp(value->data, LAST_EPOCH_SECOND, value->len) > 0)
+			return false;
+	return true;
+}
+
+/* Java and Python omit a fraction of a second that is zero, so only such a fraction proves a time's format. */
+static bool
+may_omit_zero_fraction(const HtableEvidence *evidence)
+{
+	const char *format = evidence->class.format;
+	const char *zero = strstr(format, ".MS") != NULL ? ".000" : strstr(format, ".US") != NULL ? ".000000" : NULL;
+
+	for (int64 i = 0; i < evidence->values && zero != NULL; i++)
+		if (memmem(evidence->seen[i].data, evidence->seen[i].len, zero, strlen(zero)) != NULL)
+			return false;
+	return zero != NULL;
+}
+
 void
 htable_evidence_classify_key(HtableEvidence *evidence, bool is_part)
 {
 	rc_value_class *class = &evidence->class;
-	bool		fits_zeros = is_part;
 
 	/* A part that can be a time usually is one, and it is only proposed. */
 	htable_evidence_classify(evidence, htable_text_bytes(is_part ? "time" : ""));
-	for (int64 i = 0; i < evidence->values; i++)
-		fits_zeros = fits_zeros && evidence->seen[i].len == evidence->max_length && isdigit(evidence->seen[i].data[0]);
-	if (fits_zeros && evidence->text && class->type == RC_VALUE_INT64)
+	if (is_part && evidence->text && class->type == RC_VALUE_INT64 && all_are_epoch_seconds(evidence))
 		snprintf(class->format, sizeof(class->format), "%0*d", (int) evidence->min_length, 0);
+	if (may_omit_zero_fraction(evidence))
+	{
+		if (is_part)
+			forget_type(evidence);
+		else
+			class->doubt = "text, if the writer omits a fraction of zero?";
+	}
 	if (class->null != NULL || class->type == RC_VALUE_DECIMAL || class->type == RC_VALUE_BOOLEAN ||
 		(evidence->text && (class->format[0] == '\0' || (class->is_epoch && evidence->min_length != EPOCH_KEY_DIGITS))))
 		forget_type(evidence);

@@ -92,6 +92,28 @@ said("CREATE FOREIGN TABLE parts ($parts, v text) SERVER hbase OPTIONS (table_na
 cmp_ok(rows_sent("SELECT * FROM parts WHERE key1 = 'pump' ORDER BY key2 DESC, key3 DESC LIMIT 1"), '<=', 20,
 	'proposed key parts keep their order');
 
+# Each case has the last part of the sampled keys, and that of a later key.
+my %later = ('a counter that gains a digit' => [ sub { 998_000 + $_ }, 1_000_000 ],
+	'a shorter number' => [ sub { 998_000 + $_ }, 7 ],
+	'single digits' => [ sub { $_ % 10 }, 10 ],
+	'ten digits that gain one' => [ sub { 9_999_999_000 + $_ }, 10_000_000_000 ],
+	'ten digits after fewer' => [ sub { 1_000_000_000 + $_ }, 999_999_999 ],
+	'a padded number that outgrows its width' => [ sub { sprintf '%03d', $_ }, 1000 ],
+	"Java's time at a whole second" => [ sub { time_of($_) . '.250Z' }, time_of(1) . 'Z' ],
+	"Python's time at a whole second" => [ sub { time_of($_) . '.000250' }, time_of(1) ]);
+for my $case (sort keys %later)
+{
+	my ($sampled, $part) = @{ $later{$case} };
+	($parts) = detect('', map { cell("shop$_#" . $sampled->(), 'cf:v', 'x') } 1 .. ROWS) =~ /in its place:(.*NOT NULL)/s;
+	$t->htool(cell("shop#$part", 'cf:v', 'later'));
+	said('ALTER FOREIGN TABLE t DROP id, ' . $parts =~ s/^key/ADD key/gmr);
+	is(value("SELECT v FROM t WHERE key1 = 'shop' AND key2 = '$part'"), 'later', "proposed key parts find $case");
+}
+like(detect('', map { cell("shop#" . time_of($_) . ($_ % 2 ? '.250Z' : '.000Z'), 'cf:v', 'x') } 1 .. ROWS),
+	qr/^key2 timestamptz/m, 'a fraction of zero proves the format of a time');
+like(detect('', map { cell(time_of($_) . '.250Z', 'cf:v', 'x') } 1 .. ROWS), qr/ id timestamp.*omits a fraction/,
+	'a whole key that lacks this proof gets a remark');
+
 # ---- cells as text ----
 
 my @texts = (
