@@ -70,7 +70,8 @@ serialize_cell_change(StringInfo out, HtablePendingBulkLoad *load, rc_bytes key,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("a cell of %zu bytes is too large for HBase table \"%s\"",
 						size, htable_host_text(load->table_name)),
-				 errdetail("HBase takes cells of up to %d bytes.", MAX_CELL_BYTES)));
+				 errdetail("HBase takes cells of up to %d bytes.  This one has the qualifier \"%s\".", MAX_CELL_BYTES,
+						   htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len))));
 	enlargeStringInfo(out, (int) (sizeof(change) + sizeof(timestamp) + change.qualifier_len + change.value_len));
 	at = mempcpy(out->data + out->len, &change, sizeof(change));
 	if (change.has_timestamp)

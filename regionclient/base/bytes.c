@@ -266,10 +266,11 @@ rc_error_set(rc_error *err, rc_status status, const char *message,...)
 rc_status
 rc_error_set_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name)
 {
-	char		shown[MAX_NAME_BYTES_IN_MESSAGE + 1] = "";
+	char		shown[MAX_NAME_BYTES_IN_MESSAGE * sizeof("\\xff")] = "";
+	char	   *at = shown;
 
 	for (size_t i = 0; i < name.len && i < MAX_NAME_BYTES_IN_MESSAGE; i++)
-		shown[i] = name.data[i] >= ' ' && name.data[i] <= '~' ? (char) name.data[i] : '?';
+		at += sprintf(at, name.data[i] >= ' ' && name.data[i] <= '~' ? "%c" : "\\x%02x", name.data[i]);
 	return rc_error_set(err, status, format, shown);
 }
 

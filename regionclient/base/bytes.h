@@ -406,7 +406,7 @@ extern void rc_text_copy(char *out, size_t size, rc_bytes text);
 extern rc_status rc_error_set(rc_error *err, rc_status status, const char *message,...)
 			__attribute__((format(printf, 3, 4)));
 
-/* Fills in err from a printf format, whose single "%s" receives `name`, truncated and reduced to ASCII. */
+/* Fills in err from a printf format, whose single "%s" receives `name`, truncated and escaped to ASCII. */
 extern rc_status rc_error_set_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name);
 
 /* Reports a failed allocation.  The constant result shows the compiler that the caller fails. */

@@ -254,6 +254,9 @@ refused_input(void)
 		bail_out("rc_writer_open");
 	memset(&config, 0, sizeof(config));
 	ok(write_add(&w, writer, a) == RC_TOO_LARGE, "a cell larger than HBase takes is refused (%s)", w.message);
+	o.cell.qualifier = rc_bytes_of("q\0%\xc3", 4);
+	ok(write_add(&w, writer, a) == RC_TOO_LARGE && strstr(w.message, "\"q\\x00%\\xc3\"") != NULL,
+	   "... with its escaped qualifier");
 	ok(write_add(&w, writer, one_put(&o, "a", "v")) == RC_OK, "the writer lives on after that");
 	write_flush(&w, writer);
 	ok(w.stats.added == 1 && w.stats.applied == 1 && fake_written.delivered == 1, "... and nothing refused was sent");

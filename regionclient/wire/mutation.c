@@ -10,6 +10,7 @@
  */
 #include "mutation.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "cells.h"
@@ -98,6 +99,16 @@ check_marker(const rc_cell *cell, rc_error *err)
 }
 
 static rc_status
+refuse_large_cell(const rc_cell *cell, size_t max_size, rc_error *err)
+{
+	char		format[sizeof(err->message)];
+
+	snprintf(format, sizeof(format), "a cell with the qualifier \"%%s\" is larger than the %zu bytes that HBase takes",
+			 max_size);
+	return rc_error_set_with_name(err, RC_TOO_LARGE, format, cell->qualifier);
+}
+
+static rc_status
 check_cell(const rc_action *action, const rc_mutation *mutation, const rc_cell *cell,
 		   size_t max_size, rc_error *err)
 {
@@ -112,8 +123,7 @@ check_cell(const rc_action *action, const rc_mutation *mutation, const rc_cell *
 	else
 		size = rc_cell_size(cell) - cell->row.len + action->row.len;
 	if (size > max_size)
-		return rc_error_set(err, RC_TOO_LARGE, "a cell is larger than the %zu bytes that HBase takes",
-							max_size);
+		return refuse_large_cell(cell, max_size, err);
 	if (mutation->kind == RC_DELETE)
 		return check_marker(cell, err);
 	if (mutation->kind == RC_INCREMENT &&

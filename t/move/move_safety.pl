@@ -8,7 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMove qw(dump_of value);
-use HTableTest;
+use HTableTest qw(messages_of);
 use HTableUtils qw(state_of);
 use Test::More;
 
@@ -182,6 +182,18 @@ for my $name (sort keys %schemas)
 	is(value($db, q{SELECT count(*) FROM pg_index WHERE indisprimary AND indrelid = '"A b"'::regclass}), 1,
 		'... the statements of the hint leave a primary key');
 	is(state_of($db, $call), '42P07', '... and no obstacle') or diag $db->errstr;
+	$db->do('ROLLBACK');
+}
+
+$db->do(q{CREATE TABLE document (id int PRIMARY KEY, title text, attachment text);
+	INSERT INTO document VALUES (1, 'short', 'short'), (2, 'long', repeat('x', 11000000))});
+for my $layout (qw(cells packed))
+{
+	my $table = $t->table($layout);
+	$t->htool("drop\t$table");
+	$db->do("BEGIN; ALTER SERVER hbase OPTIONS (" . ($ENV{HTABLE_TEST_LAYOUT} ? 'SET' : 'ADD') . " move_layout '$layout')");
+	like(messages_of($db, "SELECT htable_move('document', 'hbase', '$table')"), qr/qualifier "attachment" is larger/,
+		"a move into layout $layout names the column of a value that HBase cannot store");
 	$db->do('ROLLBACK');
 }
 
