@@ -465,8 +465,8 @@ run_job_catching_error(ApplyWorkerTurn *turn, const ErrorData *commit_error)
 
 /*
  * Runs one job of a mirror, and schedules its next run.  A trigger's writes to a foreign table may fail only at
- * COMMIT, whose error does not identify the row.  The job then runs again, and records all its rows as failed, to be
- * retried one by one.
+ * COMMIT, whose error does not identify the row.  The job then runs again, and records all rows that it would change
+ * as failed, to be retried one by one.
  */
 static void
 run_and_reschedule_job(ApplyWorkerTurn *turn, HtableMirrorJob job)

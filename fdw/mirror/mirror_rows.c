@@ -133,19 +133,13 @@ List *
 htable_mirror_apply_rows(HtableMirrorRel *mrel, List *rows)
 {
 	List	   *unresolved = NIL;
-	ListCell   *lc;
 
 	if (rows == NIL)
 		return NIL;
 	if (!htable_row_keys_decode_uniquely(mrel))
 		rows = add_rows_of_equivalent_keys(mrel, list_copy(rows), &unresolved);
 	mrel->written += list_length(rows);
-	if (mrel->commit_error == NULL)
-		mrel->changed += htable_mirror_write_local_rows(mrel, rows);
-	else
-		foreach(lc, rows)
-			if (((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
-				((HtableMirrorRow *) lfirst(lc))->error = mrel->commit_error;
+	mrel->changed += htable_mirror_write_local_rows(mrel, rows);
 	htable_failed_rows_update(mrel, list_difference_ptr(rows, unresolved));
 	return unresolved;
 }

@@ -265,7 +265,10 @@ extern List *htable_rows_swapping_unique_values(const HtableMirrorRel *mrel, con
 
 /* ---- mirror_write.c: rows -> the local table ---- */
 
-/* Writes the rows that have a tuple, and sets `error` in those that fail.  Returns how many differed. */
+/*
+ * Writes the rows that have a tuple, and sets `error` in those that fail.  Returns how many differed.  With
+ * mrel->commit_error it writes nothing, and all rows that differ fail.
+ */
 extern int64 htable_mirror_write_local_rows(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_errors.c: the table htable_mirror_failures, of rows that are set aside ---- */

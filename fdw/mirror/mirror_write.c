@@ -246,14 +246,14 @@ write_rows_splitting_on_error(const LocalTableWriter *writer, List *rows)
 	return changed;
 }
 
-static int64
-write_deletes_then_upserts(const LocalTableWriter *writer, const List *rows)
+/* Returns the rows that HBase has, and sets *gone to the others.  Clears the errors of all. */
+static List *
+split_off_deleted_rows(const List *rows, List **gone)
 {
-	List	   *gone = NIL;
 	List	   *existing = NIL;
-	int64		changed;
 	ListCell   *lc;
 
+	*gone = NIL;
 	foreach(lc, rows)
 	{
 		HtableMirrorRow *row = lfirst(lc);
@@ -262,9 +262,18 @@ write_deletes_then_upserts(const LocalTableWriter *writer, const List *rows)
 		if (row->exists)
 			existing = lappend(existing, row);
 		else
-			gone = lappend(gone, row);
+			*gone = lappend(*gone, row);
 	}
-	changed = write_rows_splitting_on_error(writer, gone);
+	return existing;
+}
+
+static int64
+write_deletes_then_upserts(const LocalTableWriter *writer, const List *rows)
+{
+	List	   *gone;
+	List	   *existing = split_off_deleted_rows(rows, &gone);
+	int64		changed = write_rows_splitting_on_error(writer, gone);
+
 	return changed + write_rows_splitting_on_error(writer, existing);
 }
 
@@ -284,6 +293,26 @@ rows_with_error_kind(const List *rows, bool (*is_of_kind) (const ErrorData *erro
 			found = lappend(found, row);
 	}
 	return found;
+}
+
+/*
+ * Gives the error of the failed COMMIT to the rows that it would have changed.  The others fire no row trigger, and are
+ * current.  They are common, since a key arrives both from the outbox and by replication.
+ */
+static void
+fail_rows_that_differ(const LocalTableWriter *writer, const List *rows)
+{
+	List	   *gone;
+	List	   *existing = split_off_deleted_rows(rows, &gone);
+	HtableQueryResult merged = query_changed_columns_per_row(writer, existing);
+	HtableQueryResult deleted = htable_query_over_rows("true",
+													   psprintf("h JOIN %s ON %s", writer->target, writer->same_key),
+													   gone, writer->mrel->keys);
+
+	for (int i = 0; i < merged.n; i++)
+		htable_source_row_of_result(&merged, i, existing)->error = writer->mrel->commit_error;
+	for (int i = 0; i < deleted.n; i++)
+		htable_source_row_of_result(&deleted, i, gone)->error = writer->mrel->commit_error;
 }
 
 /* ---- rows that swap unique values ---- */
@@ -390,6 +419,11 @@ htable_mirror_write_local_rows(const HtableMirrorRel *mrel, const List *rows)
 	List	   *left = rows_with_error_kind(rows, NULL);
 	int64		changed = 0;
 
+	if (mrel->commit_error != NULL)
+	{
+		fail_rows_that_differ(&writer, left);
+		return 0;
+	}
 	writer.watched = find_update_of_trigger_columns(&writer);
 	if (mrel->is_retrying && list_length(left) >= MIN_ROWS_TO_TRY_UNIQUE_SWAP_FIRST &&
 		(changed = write_all_or_none_with_swap(&writer, left)) > 0)

@@ -217,6 +217,22 @@ $pg->run("SELECT htable_mirror_wait('customer_here')");
 is(rows_of('customer_here') . ', ' . $pg->set_aside('customer_here'), 'a=x c=x new=x, customer:b 23505',
 	'a row that fails only at COMMIT keeps no other out');
 
+# A trigger counts the listed rows whenever the worker tries the bad one, also between a failed batch and its retries.
+$pg->run("INSERT INTO customer SELECT chr(i), 'x' FROM generate_series(100, 119) AS i",
+	"SELECT htable_mirror_wait('customer_here')", 'CREATE SEQUENCE listed MINVALUE 0',
+	'CREATE FUNCTION count_listed() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN'
+		. q{ PERFORM setval('listed', greatest(last_value, (SELECT count(*) FROM htable_mirror_errors}
+		. q{ WHERE local_table = TG_RELID))) FROM listed; RETURN NULL; END$$},
+	'CREATE TRIGGER count_listed AFTER INSERT ON customer_here FOR EACH ROW EXECUTE FUNCTION count_listed()');
+$pg->in_one_batch('customer_here', "UPDATE customer SET v = 'x'",
+	"INSERT INTO customer VALUES ('gone', 'x'), ('gone too', 'x')", "DELETE FROM customer WHERE k LIKE 'gone%'");
+$pg->run("SELECT htable_mirror_wait('customer_here')", 'DROP TRIGGER count_listed ON customer_here');
+is($pg->value('SELECT last_value FROM listed'), 1, '... and rows that are current are never listed with its error');
+$pg->in_one_batch('customer_here', "UPDATE customer SET v = 'y'", "DELETE FROM customer WHERE k ~ '^[d-w]\$'");
+$pg->run("SELECT htable_mirror_wait('customer_here')");
+is(rows_of('customer_here') . ', ' . $pg->set_aside('customer_here'), 'a=y c=y new=y, customer:b 23505',
+	'... while updates and deletes arrive beside it');
+
 $pg->run('DROP TRIGGER pass_on ON customer_here',
 	"ALTER FOREIGN TABLE log OPTIONS (SET write_mode 'through', DROP unique_check)",
 	q{CREATE FUNCTION pass_some() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
