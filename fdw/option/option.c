@@ -392,7 +392,9 @@ static const HtableOption rows[] = {
 		"cell, which is smaller and faster, and the table is exclusive.",
 	.choices = layout_choices},
 	{ForeignServerRelationId, "compression", HTABLE_OPTION_STRING, NULL, IN_SERVER(compression),
-		"The codec, such as GZ, LZ4, SNAPPY or ZSTD, of the HBase tables that moves and index builds create.",
+		"The codec, such as GZ, LZ4, SNAPPY or ZSTD, of the HBase tables that moves and index builds create. "
+		"Choose GZ, or a codec that the cluster's tables already use, since a region server aborts if it cannot load "
+		"a codec's native library.",
 	.check = htable_check_codec},
 	{ForeignServerRelationId, "unbuilt_indexes", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(unbuilt_indexes),
 		"Keeps only the definition of a non-unique index that HBase cannot build, instead of refusing it. "
