@@ -164,11 +164,11 @@ htable_bulk_journal_key_ranges(void)
 	{
 		HtableStagedLoad *staging = lfirst(lc);
 		const HtablePendingBulkLoad *load = staging->load;
-		HtableChangeOrigin writer = {
-			load->userid, list_length(load->relids) == 1 ? linitial_oid(load->relids) : InvalidOid
-		};
+		HtableChangeOrigin writer = htable_change_origin(NULL, load->userid);
 		rc_bytes   *keys = staging->journal_keys = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
 
+		if (list_length(load->relids) == 1)
+			writer.relid = linitial_oid(load->relids);
 		staging->first_journal_item = htable_journal_item_count();
 		for (; staging->njournal_ranges < staging->npieces; staging->njournal_ranges++, keys += 2)
 		{

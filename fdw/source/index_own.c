@@ -294,7 +294,9 @@ static const rc_bytes any_value = {(const uint8_t *) "", 1};
 void
 htable_uncommitted_entry_add(const HtableIndex *index, CommandId command, const HtableIndexEntry *entry)
 {
-	htable_pending_add(HTABLE_UNSENT_SERVER, index->entries->table_name, &(HtableChangeOrigin) {0}, command,
+	HtableChangeOrigin origin = htable_change_origin(NULL, InvalidOid);
+
+	htable_pending_add(HTABLE_UNSENT_SERVER, index->entries->table_name, &origin, command,
 					   entry->key.len > 0 ? entry->key : htable_bytes_join(any_value, entry->row_key),
 					   &(rc_netrow) {0}, 0);
 }

@@ -546,6 +546,26 @@ htable_mapping_try_as(Oid relid, const HtableColumnType *types)
 	return mapping;
 }
 
+HtableSentinel
+htable_mapping_sentinel(const HtableMapping *mapping)
+{
+	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
+		return (HtableSentinel) {.exists = false};
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
+			continue;
+		if (mapping->has_marker
+			? rc_bytes_equal(column->family, mapping->marker_family) &&
+			rc_bytes_equal(column->qualifier, mapping->marker_qualifier)
+			: htable_column_is_everywhere(column) && column->codec->never_empty)
+			return (HtableSentinel) {.exists = true, column->family, column->qualifier, column};
+	}
+	return (HtableSentinel) {.exists = mapping->has_marker, mapping->marker_family, mapping->marker_qualifier};
+}
+
 bool
 htable_mapping_reads_family(const HtableMapping *mapping, rc_bytes family)
 {

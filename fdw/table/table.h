@@ -232,6 +232,17 @@ htable_column_is_everywhere(const HtableColumn *column)
 	return column->kind == HTABLE_COLUMN_CELL && column->not_null && column->missing.data == NULL;
 }
 
+/* A column that has a non-empty value in every row, so that an HBase condition on it tests whether a row exists. */
+typedef struct HtableSentinel
+{
+	bool		exists;			/* The table has such a column. */
+	rc_bytes	family;
+	rc_bytes	qualifier;
+	const HtableColumn *column; /* NULL for a row marker that is not declared as a column */
+} HtableSentinel;
+
+extern HtableSentinel htable_mapping_sentinel(const HtableMapping *mapping);
+
 /* Converts a name to the bytes that HBase uses: UTF-8, followed by a zero byte. */
 extern rc_bytes htable_mapping_name(const char *name);
 

@@ -155,15 +155,6 @@ extern void htable_protect_packed_tables(HtableConnection *connection, const Hta
 
 /* ---- statement.c: a relation that a statement writes to ---- */
 
-/* A column that has a non-empty value in every row, so that an HBase condition on it tests whether a row exists. */
-typedef struct HtableSentinel
-{
-	bool		exists;			/* The table has such a column. */
-	rc_bytes	family;
-	rc_bytes	qualifier;
-	const HtableColumn *column; /* NULL for a row marker that is not declared as a column */
-} HtableSentinel;
-
 typedef struct HtableInsert HtableInsert;
 typedef struct HtableChange HtableChange;
 typedef struct HtablePostponed HtablePostponed;
@@ -189,7 +180,7 @@ typedef struct HtableModify
 	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
 	bool		locks_table;	/* The statement holds the lock of the HBase table. */
 	int64		yields_at;		/* time of the next check for waiters on the table lock (htable_session_now) */
-	bool		is_exclusive;	/* The table has the option `exclusive`, and that option applies. */
+	HtableChangeOrigin origin;	/* Origin of the statement's changes. */
 	uint64		epoch;			/* Result of htable_wait_for_bulk_loads before the statement's first read. */
 	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */
 	HtablePostponed *postponed; /* rows kept until the statement ends; NULL if rows are written at once */

@@ -49,28 +49,6 @@ htablePlanForeignModify(PlannerInfo *root, ModifyTable *plan, Index relation, in
 	return planned;
 }
 
-/* ---- the sentinel ---- */
-
-static HtableSentinel
-find_sentinel(const HtableMapping *mapping)
-{
-	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
-		return (HtableSentinel) {.exists = false};
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		const HtableColumn *column = mapping->columns[i];
-
-		if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
-			continue;
-		if (mapping->has_marker
-			? rc_bytes_equal(column->family, mapping->marker_family) &&
-			rc_bytes_equal(column->qualifier, mapping->marker_qualifier)
-			: htable_column_is_everywhere(column) && column->codec->never_empty)
-			return (HtableSentinel) {.exists = true, column->family, column->qualifier, column};
-	}
-	return (HtableSentinel) {.exists = mapping->has_marker, mapping->marker_family, mapping->marker_qualifier};
-}
-
 /* ---- begin and end ---- */
 
 /* NULL: it is no foreign table of ours. */
@@ -163,7 +141,7 @@ htable_modify_begin(EState *estate, ResultRelInfo *relinfo, CmdType operation, b
 	modify->estate = estate;
 	modify->userid = compat_result_user(relinfo, estate);
 	modify->mapping = htable_mapping_make(RelationGetRelid(relinfo->ri_RelationDesc));
-	modify->sentinel = find_sentinel(modify->mapping);
+	modify->sentinel = htable_mapping_sentinel(modify->mapping);
 	/* Other foreign tables of the HBase table may lack that column. */
 	if (modify->mapping->ttl != NULL)
 		htable_note_expiring_cells(modify->mapping->table_name);

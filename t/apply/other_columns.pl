@@ -82,6 +82,18 @@ for my $kind (qw(plain atomic))
 		is(versions($hot, 'b'), 'new', '... and stores its value once') if $sql =~ /SET b/;
 	}
 
+	# COMMIT writes a row with the origin of its last lock, which must know the row marker, too.
+	$db->do("CREATE FOREIGN TABLE narrow ($key, n int, a text, $time) SERVER gated"
+		. " OPTIONS ($options, row_marker 'cf:_', write_mode 'transaction')");
+	$gate->watch(qw(ExecService Multi Mutate));
+	for my $strength ('UPDATE', 'KEY SHARE')
+	{
+		my $sql = "UPDATE narrow SET a = NULL WHERE k = '\@'; SELECT FROM narrow WHERE k = '\@' FOR $strength";
+		my ($state, $attempts) = disturbed($sql, $neighbor);
+		is("$state $attempts", ' 1', "$kind table: FOR $strength after UPDATE costs COMMIT no further attempt");
+	}
+	$gate->watch(qw(ExecService Multi Mutate Get));
+
 	# The other session rewrites a value before each attempt of COMMIT.  At the ninth, when COMMIT's condition no longer
 	# tests timestamps, it also adds a column to the map m.
 	for my $sql (q{UPDATE t SET k = k || '+' WHERE k = '@'}, q[DELETE FROM t WHERE k = '@' AND m <> '{}'])
@@ -107,7 +119,7 @@ for my $kind (qw(plain atomic))
 	}
 	like(join(' ', disturbed(q{UPDATE through SET n = 5, a = 'mine' WHERE k = '@'}, sprintf($rival, 60_000), 1)),
 		qr/^ 2 .*5,mine/, "$kind table: a concurrent write that would hide an UPDATE still makes it try again");
-	$db->do('DROP FOREIGN TABLE t, through, seen, stream, history');
+	$db->do('DROP FOREIGN TABLE t, narrow, through, seen, stream, history');
 }
 
 $_->disconnect for $db, $other;
