@@ -376,14 +376,15 @@ sub wait_for
 	return $result;
 }
 
-# Leaves the log of a test's own PostgreSQL where the sandbox searches for crashes and leaks.
+# Leaves the log of a test's own PostgreSQL where the sandbox searches for crashes and leaks, also under prove.
 sub keep_server_log
 {
 	my ($text) = @_;
-	return unless $ENV{HTABLE_SERVER_LOGS};
-	my $path = "$ENV{HTABLE_SERVER_LOGS}/" . ($0 =~ s{.*/}{}r) . '.log';
+	my $directory = $ENV{HTABLE_SERVER_LOGS} // ($ENV{HTABLE_SANDBOX} // return) . '/logs/servers';
+	my $path = "$directory/" . ($0 =~ s{.*/}{}r) . '.log';
+	mkdir $directory;
 	open my $file, '>>', $path or die "$path: $!\n";
-	print {$file} $text;
+	print {$file} "---- the log of a private server ----\n", $text;
 	return close $file;
 }
 

@@ -1,4 +1,5 @@
-# server-logs.sh - fails a test run if any PostgreSQL server has logged a fault during it.
+# server-logs.sh - fails a test run if any PostgreSQL server has logged a fault during it, and keeps the logs of a
+# failed run.
 #
 # A test can pass although a background worker has crashed, or a warning has gone only to the log.
 # Tests with servers of their own leave their logs in HTABLE_SERVER_LOGS (keep_server_log in
@@ -18,13 +19,30 @@ server_logs_begin() {
     SERVER_LOG_FROM=$(stat -c %s "$(postgres_log)" 2>/dev/null || echo 0)
 }
 
+server_logs_of_run() { tail -c "+$((SERVER_LOG_FROM + 1))" "$(postgres_log)" 2>/dev/null || true; }
+
 # Prints the faults of this run so far.
 server_logs_faults() {
-    tail -c "+$((SERVER_LOG_FROM + 1))" "$(postgres_log)" 2>/dev/null |
+    server_logs_of_run |
         LC_ALL=C grep -ranE --label="$(postgres_log)" "$SERVER_LOG_FAULTS" - "$HTABLE_SERVER_LOGS" || true
 }
 
 server_logs_check() {
     server_logs_faults >"$(test_log server_logs)"
     if [ -s "$(test_log server_logs)" ]; then test_left server_logs 0 1 0; fi
+}
+
+# Copies the evidence of a failed run to a new directory, since the next run replaces the logs: the output of the
+# failed tests, the logs of the tests' own servers, and what the sandbox's PostgreSQL has logged meanwhile.
+server_logs_keep() {
+    local dir name
+    mkdir -p "$LOGS/failed"
+    dir=$(mktemp -d "$LOGS/failed/$(date +%Y%m%d-%H%M%S).XXX")
+    cp -R "$HTABLE_SERVER_LOGS" "$dir/servers"
+    server_logs_of_run >"$dir/postgresql.log"
+    awk -F '\t' '$3 > 0 { sub(/^sql\/.*/, "sql", $4); print $4 }' "$TESTS_TIMES" | while read -r name; do
+        name=$(test_log "$name")
+        cp "$name" "${name%.log}.diffs" "$dir" 2>/dev/null || true
+    done
+    say "the logs of this run are kept in $dir"
 }

@@ -86,6 +86,7 @@ suites_main() {
         suites_default
     fi
     server_logs_check
+    if tests_have_failed "$TESTS_TIMES"; then server_logs_keep; fi
     tests_end
 }
 
