@@ -104,7 +104,8 @@ my %later = ('a counter that gains a digit' => [ sub { 998_000 + $_ }, 1_000_000
 for my $case (sort keys %later)
 {
 	my ($sampled, $part) = @{ $later{$case} };
-	($parts) = detect('', map { cell("shop$_#" . $sampled->(), 'cf:v', 'x') } 1 .. ROWS) =~ /in its place:(.*NOT NULL)/s;
+	($parts) = detect('', map { cell("shop$_#" . $sampled->(), 'cf:v', 'x') } 1 .. ROWS)
+		=~ /in its place:(.*NOT NULL)/s;
 	$t->htool(cell("shop#$part", 'cf:v', 'later'));
 	said('ALTER FOREIGN TABLE t DROP id, ' . $parts =~ s/^key/ADD key/gmr);
 	is(value("SELECT v FROM t WHERE key1 = 'shop' AND key2 = '$part'"), 'later', "proposed key parts find $case");

@@ -191,7 +191,8 @@ for my $layout (qw(cells packed))
 {
 	my $table = $t->table($layout);
 	$t->htool("drop\t$table");
-	$db->do("BEGIN; ALTER SERVER hbase OPTIONS (" . ($ENV{HTABLE_TEST_LAYOUT} ? 'SET' : 'ADD') . " move_layout '$layout')");
+	my $action = $ENV{HTABLE_TEST_LAYOUT} ? 'SET' : 'ADD';
+	$db->do("BEGIN; ALTER SERVER hbase OPTIONS ($action move_layout '$layout')");
 	like(messages_of($db, "SELECT htable_move('document', 'hbase', '$table')"), qr/qualifier "attachment" is larger/,
 		"a move into layout $layout names the column of a value that HBase cannot store");
 	$db->do('ROLLBACK');

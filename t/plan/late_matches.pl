@@ -115,7 +115,8 @@ is(fallbacks("SELECT o.id $join WHERE firm = 3 AND $_ > o.shop - c.id $last"), '
 
 subtest 'a recursive query follows its whole chain' => sub {
 	my $next = 'JOIN orders o ON o.customer = chain.id';
-	for my $step ((map {"SELECT o.id FROM chain $next $_"} $last, 'ORDER BY o.id DESC LIMIT 1', 'ORDER BY o.id LIMIT 2'),
+	my @pages = ($last, 'ORDER BY o.id DESC LIMIT 1', 'ORDER BY o.id LIMIT 2');
+	for my $step ((map {"SELECT o.id FROM chain $next $_"} @pages),
 		"SELECT o.id / 10 * 10 FROM chain $next LIMIT 1",
 		"WITH seen AS MATERIALIZED (TABLE chain) SELECT o.id FROM seen chain $next $last")
 	{
@@ -143,7 +144,8 @@ subtest 'only a relation that can be read twice gets two plans' => sub {
 	return if outcome($db, q{SELECT count(*) FROM pg_available_extensions WHERE name ~ '^(file|postgres)_fdw$'}) != 2;
 	$db->do(q{BEGIN; CREATE EXTENSION file_fdw; CREATE SERVER files FOREIGN DATA WRAPPER file_fdw;
 		CREATE FOREIGN TABLE piped (id int) SERVER files OPTIONS (program 'seq 60 79'); ANALYZE piped;
-		CREATE TABLE heir (id int); CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw;
+		CREATE TABLE heir (id int);
+		CREATE EXTENSION postgres_fdw; CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw;
 		CREATE USER MAPPING FOR PUBLIC SERVER remote; CREATE FOREIGN TABLE remote (id int) SERVER remote});
 	is(fallbacks($page->('piped c')), 'no adaptive join', "another wrapper's table");
 	$db->do('ANALYZE heir; ALTER FOREIGN TABLE piped INHERIT heir');
@@ -247,8 +249,10 @@ subtest 'the page of a large customer costs no more than the scan alone' => sub 
 	my @tables = map { $t->table("skewed_$_") } 0, 1;
 	$t->htool("drop\t$_") for @tables;
 	$db->do($_) for 'CREATE TABLE skewed (LIKE twin) PARTITION BY RANGE (id)', map({ (
-		"CREATE TABLE skewed_$_ PARTITION OF skewed (PRIMARY KEY (id)) FOR VALUES FROM ($_ * 6000) TO ($_ * 6000 + 6000)",
-		"CREATE INDEX skewed_${_}_customer ON skewed_$_ (customer); CREATE INDEX skewed_${_}_created ON skewed_$_ (created)",
+		"CREATE TABLE skewed_$_ PARTITION OF skewed (PRIMARY KEY (id))"
+			. " FOR VALUES FROM ($_ * 6000) TO ($_ * 6000 + 6000)",
+		"CREATE INDEX skewed_${_}_customer ON skewed_$_ (customer)",
+		"CREATE INDEX skewed_${_}_created ON skewed_$_ (created)",
 		"INSERT INTO skewed_$_ SELECT id, CASE WHEN (12850 - id) / 250 % 4 = 0 THEN 7 ELSE customer END, seller, shop,"
 			. " created, status FROM twin WHERE id / 6000 = $_",
 		"SELECT htable_move('skewed_$_', 'hbase', '$tables[$_]')") } 0, 1), 'ANALYZE skewed';
@@ -261,7 +265,8 @@ subtest 'the page of a large customer costs no more than the scan alone' => sub 
 	$db->do('CREATE TABLE tenant AS SELECT *, 0 AS shop FROM customer; CREATE TABLE shops AS SELECT 0 AS id;'
 		. ' ANALYZE tenant, shops');
 	is(fallbacks("SELECT o.id $_ WHERE firm = 3 $last"), 1, "a join column with one value prolongs no trial: $_")
-		for 'FROM orders o JOIN tenant c ON c.id = o.customer AND c.shop = o.shop', "$join JOIN shops s ON s.id = o.shop";
+		for 'FROM orders o JOIN tenant c ON c.id = o.customer AND c.shop = o.shop',
+		"$join JOIN shops s ON s.id = o.shop";
 	$db->do("DROP INDEX skewed_${_}_customer, skewed_${_}_created") for 0, 1;
 };
 

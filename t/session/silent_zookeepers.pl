@@ -59,7 +59,7 @@ sub failures { return join '', grep { !/^meta-region-server / } @_ }
 
 my @silent = map { listener() } 1 .. 3;
 my $half_silent = [ addresses(@silent), ($live) x 3 ];
-is(failures(outputs(LOOKUPS, $half_silent, '')), '', 'every lookup succeeds although three of six addresses are silent');
+is(failures(outputs(LOOKUPS, $half_silent, '')), '', 'all lookups succeed while three of six addresses are silent');
 
 # The keeper answers the request 0 with the position, which is 0 without a mirror.
 my $zero = pack 'Q', 0;
