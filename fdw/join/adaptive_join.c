@@ -30,6 +30,7 @@
 typedef enum AdaptivePlanItem
 {
 	ITEM_TRIAL_ROWS,			/* Rows that the scans may pass on in a trial. */
+	ITEM_LONG_TRIAL_ROWS,		/* The same, until one trial has exceeded the former; at least as many. */
 	ITEM_SCAN_ROWS,				/* Rows that the scans examine if they read to their end. */
 	ITEM_SPARE_ROWS				/* Rows that the parent node takes beyond those of the LIMIT. */
 } AdaptivePlanItem;
@@ -39,6 +40,7 @@ typedef struct AdaptiveState
 	CustomScanState css;
 	List	   *scans;			/* The HtableScanDescs that the trial limits. */
 	HtableTrial trial;
+	int			extra_rows;		/* The rows by which the next trial may be longer; 0 once one has been. */
 	ExprState  *wanted;			/* Computes the number of rows that the query wants; NULL means all. */
 	Tuplestorestate *held;		/* The rows of a successful trial. */
 	TupleTableSlot *held_slot;
@@ -122,7 +124,7 @@ rows_of_next_trial(const AdaptiveState *state)
 static bool
 passes_trial(AdaptiveState *state, int64 wanted)
 {
-	state->trial.rows_left = rows_of_next_trial(state);
+	state->trial.rows_left = rows_of_next_trial(state) + state->extra_rows;
 	if (state->trial.rows_left == 0)
 		return false;
 	state->chosen = linitial(state->css.custom_ps);
@@ -138,6 +140,8 @@ passes_trial(AdaptiveState *state, int64 wanted)
 			tuplestore_puttupleslot(state->held, slot);
 	}
 	set_trial_of_scans(state, NULL);
+	if (state->trial.rows_left < state->extra_rows)
+		state->extra_rows = 0;
 	return !htable_trial_has_failed(&state->trial);
 }
 
@@ -172,6 +176,8 @@ begin_adaptive_join(CustomScanState *node, EState *estate, int eflags)
 	foreach(lc, plan->custom_plans)
 		node->custom_ps = lappend(node->custom_ps, ExecInitNode(lfirst(lc), estate, eflags));
 	state->scans = add_outer_scans(NIL, linitial(node->custom_ps));
+	state->extra_rows = plan_item(state, ITEM_LONG_TRIAL_ROWS) - plan_item(state, ITEM_TRIAL_ROWS);
+	Assert(state->extra_rows >= 0);
 	state->wanted = ExecInitExpr(linitial(plan->custom_exprs), &node->ss.ps);
 	state->held = tuplestore_begin_heap(false, false, work_mem);
 	state->held_slot = ExecInitExtraTupleSlot(estate, ExecGetResultType(linitial(node->custom_ps)),
@@ -225,7 +231,7 @@ explain_adaptive_join(CustomScanState *node, List *ancestors, ExplainState *es)
 	const AdaptiveState *state = (const AdaptiveState *) node;
 
 	if (es->costs)
-		ExplainPropertyInteger("Trial Rows", NULL, plan_item(state, ITEM_TRIAL_ROWS), es);
+		ExplainPropertyInteger("Trial Rows", NULL, plan_item(state, ITEM_LONG_TRIAL_ROWS), es);
 	if (es->analyze)
 		ExplainPropertyInteger("Fallbacks", NULL, state->fallbacks, es);
 }
@@ -272,7 +278,8 @@ static const CustomPathMethods path_methods = {
 };
 
 Path *
-htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows, double all_rows)
+htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows, double long_rows,
+						  double all_rows)
 {
 	CustomPath *path = htable_pass_through_path(tried, &path_methods);
 
@@ -285,7 +292,8 @@ htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double
 		is_parallel_safe(root, htable_wanted_rows_expression(root));
 	path->custom_paths = lappend(path->custom_paths, fallback);
 	/* An Incremental Sort reads one more row, to see where its last group ends. */
-	path->custom_private = list_make3(makeInteger((int) Min(rows, INT_MAX)), makeInteger((int) Min(all_rows, INT_MAX)),
+	path->custom_private = list_make4(makeInteger((int) Min(rows, INT_MAX)), makeInteger((int) Min(long_rows, INT_MAX)),
+									  makeInteger((int) Min(all_rows, INT_MAX)),
 									  makeInteger(!pathkeys_contained_in(root->sort_pathkeys, tried->pathkeys)));
 	return &path->path;
 }

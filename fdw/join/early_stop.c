@@ -7,9 +7,9 @@
  * plan for all rows may instead look the matches up by their keys, which costs the same wherever they lie.
  *
  * No statistics tell where the matches lie.  So an adaptive join tries the scan until it has read as much as the
- * lookups are expected to, or as the lookup of the most common value would, and then turns to the lookups.  Its worst
- * case thus grows with the matches rather than with the table.  The lookups have no limit: they cost more than the scan
- * alone if they find far more rows than the statistics suggest.
+ * lookups are expected to, and then turns to these.  They have no limit, and cost far more for a frequent value.  So
+ * one trial of a statement may read as much as the lookup of the most common value would.  Without such a value, the
+ * worst case grows with the matches rather than with the table.
  *
  * An adaptive join is worth planning if the scan's worst case loses by a larger factor than the lookups do against its
  * best case, or is an error.  A scan without an index is limited only on statistics.
@@ -304,13 +304,16 @@ may_run_twice(PlannerInfo *root)
 	return !contain_volatile_functions((Node *) expressions) && !contain_subplans((Node *) expressions);
 }
 
-/* Returns the rows that the scans may send on trial, or 0 if even their first read costs more than it may. */
+/*
+ * Returns the rows that the scans may send on trial, or 0 if even their first read costs more than it may.  `largest`
+ * is the number of rows that the lookups may find, if that exceeds their estimate.
+ */
 static double
-rows_of_trial(PlannerInfo *root, const OuterScans *scans, const Path *safe)
+rows_of_trial(const OuterScans *scans, const Path *safe, double largest)
 {
 	double		lookups = rows_examined_by_lookups(safe->total_cost);
 	double		room = TRIAL_SHARE_OF_BUDGET * (examined_rows_budget() - lookups);
-	double		worst = Max(lookups, ROWS_EXAMINED_PER_ENTRY * rows_of_largest_lookups(root, safe));
+	double		worst = Max(lookups, ROWS_EXAMINED_PER_ENTRY * largest);
 	double		rows = Min(scans->uses_index ? TRIAL_SHARE_BY_INDEX * worst : worst, room) *
 		scans->sent / scans->examined;
 
@@ -327,15 +330,16 @@ static Path *
 guard_path(PlannerInfo *root, Path *path, Path *safe)
 {
 	OuterScans	scans = {0};
-	double		rows;
+	double		longest;
 
 	find_outer_scans(root, path, &scans);
 	if (!is_too_risky(root, path, &scans, safe))
 		return path;
 	if (!may_run_twice(root))
 		return may_fail(&scans) ? NULL : path;
-	rows = rows_of_trial(root, &scans, safe);
-	return rows > 0 ? htable_adaptive_join_path(root, path, safe, rows, scans.examined) : NULL;
+	longest = rows_of_trial(&scans, safe, rows_of_largest_lookups(root, safe));
+	return longest > 0 ?
+		htable_adaptive_join_path(root, path, safe, rows_of_trial(&scans, safe, 0), longest, scans.examined) : NULL;
 }
 
 void

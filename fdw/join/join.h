@@ -35,9 +35,10 @@ extern void htable_guard_risky_join_paths(PlannerInfo *root, RelOptInfo *rel);
 
 /*
  * Returns a path that runs `tried`, but turns to `fallback` if its scans pass on `rows` without filling the LIMIT.
- * They would examine `all_rows` if they read to their end.
+ * One trial may take `long_rows` instead.  The scans would examine `all_rows` if they read to their end.
  */
-extern Path *htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows, double all_rows);
+extern Path *htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows,
+									   double long_rows, double all_rows);
 extern void htable_adaptive_join_init(void);
 
 /* Wraps the outer path in the read-ahead node; returns NULL if the node cannot pass on that path's columns. */
