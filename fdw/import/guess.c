@@ -106,16 +106,26 @@ all_are_epoch_seconds(const HtableEvidence *evidence)
 	return true;
 }
 
-/* Java and Python omit a fraction of a second that is zero, so only such a fraction proves a time's format. */
+/*
+ * Java and Python omit a fraction of a second that is zero, and Java's ISO times also such seconds.  So only a time
+ * whose last field is zero proves the format.
+ */
 static bool
-may_omit_zero_fraction(const HtableEvidence *evidence)
+may_omit_zero_field(const HtableEvidence *evidence)
 {
 	const char *format = evidence->class.format;
-	const char *zero = strstr(format, ".MS") != NULL ? ".000" : strstr(format, ".US") != NULL ? ".000000" : NULL;
+	const char *zero = strstr(format, ".MS") != NULL ? ".000" : strstr(format, ".US") != NULL ? ".000000" :
+		strstr(format, "\"T\"HH24:MI:SS") != NULL ? ":00" : NULL;
+	size_t		after = strstr(format, "\"Z\"") != NULL;
 
 	for (int64 i = 0; i < evidence->values && zero != NULL; i++)
-		if (memmem(evidence->seen[i].data, evidence->seen[i].len, zero, strlen(zero)) != NULL)
+	{
+		rc_bytes	value = evidence->seen[i];
+
+		if (value.len > strlen(zero) + after &&
+			memcmp(value.data + value.len - after - strlen(zero), zero, strlen(zero)) == 0)
 			return false;
+	}
 	return zero != NULL;
 }
 
@@ -128,12 +138,12 @@ htable_evidence_classify_key(HtableEvidence *evidence, bool is_part)
 	htable_evidence_classify(evidence, htable_text_bytes(is_part ? "time" : ""));
 	if (is_part && evidence->text && class->type == RC_VALUE_INT64 && all_are_epoch_seconds(evidence))
 		snprintf(class->format, sizeof(class->format), "%0*d", (int) evidence->min_length, 0);
-	if (may_omit_zero_fraction(evidence))
+	if (may_omit_zero_field(evidence))
 	{
 		if (is_part)
 			forget_type(evidence);
 		else
-			class->doubt = "text, if the writer omits a fraction of zero?";
+			class->doubt = "text, if the writer omits a last field that is zero?";
 	}
 	if (class->null != NULL || class->type == RC_VALUE_DECIMAL || class->type == RC_VALUE_BOOLEAN ||
 		(evidence->text && (class->format[0] == '\0' || (class->is_epoch && evidence->min_length != EPOCH_KEY_DIGITS))))

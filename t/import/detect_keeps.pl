@@ -100,6 +100,7 @@ my %later = ('a counter that gains a digit' => [ sub { 998_000 + $_ }, 1_000_000
 	'ten digits after fewer' => [ sub { 1_000_000_000 + $_ }, 999_999_999 ],
 	'a padded number that outgrows its width' => [ sub { sprintf '%03d', $_ }, 1000 ],
 	"Java's time at a whole second" => [ sub { time_of($_) . '.250Z' }, time_of(1) . 'Z' ],
+	"Java's time at a whole minute" => [ sub { time_of(60 * int($_ / 10) + 30) }, '2024-01-01T01:00' ],
 	"Python's time at a whole second" => [ sub { time_of($_) . '.000250' }, time_of(1) ]);
 for my $case (sort keys %later)
 {
@@ -110,9 +111,12 @@ for my $case (sort keys %later)
 	said('ALTER FOREIGN TABLE t DROP id, ' . $parts =~ s/^key/ADD key/gmr);
 	is(value("SELECT v FROM t WHERE key1 = 'shop' AND key2 = '$part'"), 'later', "proposed key parts find $case");
 }
-like(detect('', map { cell("shop#" . time_of($_) . ($_ % 2 ? '.250Z' : '.000Z'), 'cf:v', 'x') } 1 .. ROWS),
-	qr/^key2 timestamptz/m, 'a fraction of zero proves the format of a time');
-like(detect('', map { cell(time_of($_) . '.250Z', 'cf:v', 'x') } 1 .. ROWS), qr/ id timestamp.*omits a fraction/,
+for my $ending (sub { $_ % 2 ? '.250Z' : '.000Z' }, sub {''})
+{
+	like(detect('', map { cell('shop#' . time_of($_) . $ending->(), 'cf:v', 'x') } 1 .. ROWS), qr/^key2 timestamp/m,
+		'a last field that is zero proves the format of a time');
+}
+like(detect('', map { cell(time_of($_) . '.250Z', 'cf:v', 'x') } 1 .. ROWS), qr/ id timestamp.*omits a last field/,
 	'a whole key that lacks this proof gets a remark');
 
 # ---- cells as text ----
