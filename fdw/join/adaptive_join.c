@@ -8,6 +8,7 @@
  */
 #include "join.h"
 
+#include "access/xact.h"
 #include "commands/explain.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -30,7 +31,7 @@
 typedef enum AdaptivePlanItem
 {
 	ITEM_TRIAL_ROWS,			/* Rows that the scans may pass on in a trial. */
-	ITEM_LONG_TRIAL_ROWS,		/* The same, until one trial has exceeded the former; at least as many. */
+	ITEM_LONG_TRIAL_ROWS,		/* The same, with the extra rows for a frequent value. */
 	ITEM_SCAN_ROWS,				/* Rows that the scans examine if they read to their end. */
 	ITEM_SPARE_ROWS				/* Rows that the parent node takes beyond those of the LIMIT. */
 } AdaptivePlanItem;
@@ -40,7 +41,6 @@ typedef struct AdaptiveState
 	CustomScanState css;
 	List	   *scans;			/* The HtableScanDescs that the trial limits. */
 	HtableTrial trial;
-	int			extra_rows;		/* The rows by which the next trial may be longer; 0 once one has been. */
 	ExprState  *wanted;			/* Computes the number of rows that the query wants; NULL means all. */
 	Tuplestorestate *held;		/* The rows of a successful trial. */
 	TupleTableSlot *held_slot;
@@ -120,11 +120,30 @@ rows_of_next_trial(const AdaptiveState *state)
 	return is_power_of_two_or_zero ? (int) Min(rows, Max(SMALL_SHARE * rows, HTABLE_READ_COST_IN_ROWS)) : 0;
 }
 
+/*
+ * Returns the counter of the extra rows that trials have taken in this statement.  All its joins and their executions
+ * share one allowance, also in functions, as they share its budget.
+ */
+static int64 *
+extra_rows_taken(void)
+{
+	static TimestampTz statement = 0;
+	static int64 rows = 0;
+
+	if (statement != GetCurrentStatementStartTimestamp())
+		rows = 0;
+	statement = GetCurrentStatementStartTimestamp();
+	return &rows;
+}
+
 /* Holds back the first plan's first rows.  Returns false if its scans have reached their limit. */
 static bool
 passes_trial(AdaptiveState *state, int64 wanted)
 {
-	state->trial.rows_left = rows_of_next_trial(state) + state->extra_rows;
+	int64	   *taken = extra_rows_taken();
+	int64		extra = Max(plan_item(state, ITEM_LONG_TRIAL_ROWS) - plan_item(state, ITEM_TRIAL_ROWS) - *taken, 0);
+
+	state->trial.rows_left = rows_of_next_trial(state) + extra;
 	if (state->trial.rows_left == 0)
 		return false;
 	state->chosen = linitial(state->css.custom_ps);
@@ -140,8 +159,7 @@ passes_trial(AdaptiveState *state, int64 wanted)
 			tuplestore_puttupleslot(state->held, slot);
 	}
 	set_trial_of_scans(state, NULL);
-	if (state->trial.rows_left < state->extra_rows)
-		state->extra_rows = 0;
+	*taken += Max(extra - Max(state->trial.rows_left, 0), 0);
 	return !htable_trial_has_failed(&state->trial);
 }
 
@@ -176,8 +194,6 @@ begin_adaptive_join(CustomScanState *node, EState *estate, int eflags)
 	foreach(lc, plan->custom_plans)
 		node->custom_ps = lappend(node->custom_ps, ExecInitNode(lfirst(lc), estate, eflags));
 	state->scans = add_outer_scans(NIL, linitial(node->custom_ps));
-	state->extra_rows = plan_item(state, ITEM_LONG_TRIAL_ROWS) - plan_item(state, ITEM_TRIAL_ROWS);
-	Assert(state->extra_rows >= 0);
 	state->wanted = ExecInitExpr(linitial(plan->custom_exprs), &node->ss.ps);
 	state->held = tuplestore_begin_heap(false, false, work_mem);
 	state->held_slot = ExecInitExtraTupleSlot(estate, ExecGetResultType(linitial(node->custom_ps)),

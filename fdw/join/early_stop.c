@@ -8,8 +8,8 @@
  *
  * No statistics tell where the matches lie.  So an adaptive join tries the scan until it has read as much as the
  * lookups are expected to, and then turns to these.  They have no limit, and cost far more for a frequent value.  So
- * one trial of a statement may read as much as the lookup of the most common value would.  Without such a value, the
- * worst case grows with the matches rather than with the table.
+ * a statement's trials may together read as much more as the lookup of the most common value would.  Without such a
+ * value, the worst case grows with the matches rather than with the table.
  *
  * An adaptive join is worth planning if the scan's worst case loses by a larger factor than the lookups do against its
  * best case, or is an error.  A scan without an index is limited only on statistics.

@@ -262,10 +262,14 @@ subtest 'the page of a large customer costs no more than the scan alone' => sub 
 		is(outcome($db, $sql) . ' ' . fallbacks($sql), '11850 0', "$table: the trial finds the order");
 		is(fallbacks($sql =~ s/firm = 0/firm = 31/r), 1, '... and still ends for a former customer');
 	}
-	my $each = "SELECT (SELECT o.id $join WHERE firm = f ORDER BY o.id LIMIT 1) FROM generate_series(52, 57) f";
-	$db->do('SET htable_fdw.examined_rows_limit = 13000');
-	is(outcome($db, $each =~ s/orders/skewed_1/r), '10400; 10600; 10851; 11000; 11200; 11400',
-		'in a subquery, only one trial is that long');
+	my $from = $join =~ s/orders/skewed_1/r;
+	my $first = "SELECT o.id $from WHERE firm = f ORDER BY o.id LIMIT 1";
+	$db->do($_) for "CREATE FUNCTION first_order(f int) RETURNS int LANGUAGE sql STABLE AS '$first'",
+		'SET htable_fdw.examined_rows_limit = 13000';
+	is(outcome($db, "SELECT $_ FROM generate_series(52, 57) f"), '10400; 10600; 10851; 11000; 11200; 11400',
+		"a statement's trials share their extra rows: $_") for "($first)", 'first_order(f)';
+	is(fallbacks("SELECT (SELECT o.id $from WHERE firm = f $last) FROM unnest(ARRAY[0, 59, 0]) f"), 0,
+		'... and take only what they need');
 	$db->do('RESET htable_fdw.examined_rows_limit');
 	$db->do('CREATE TABLE tenant AS SELECT *, 0 AS shop FROM customer; CREATE TABLE shops AS SELECT 0 AS id;'
 		. ' ANALYZE tenant, shops');
