@@ -108,7 +108,7 @@ all_are_epoch_seconds(const HtableEvidence *evidence)
 
 /*
  * Java and Python omit a fraction of a second that is zero, and Java's ISO times also such seconds.  So only a time
- * whose last field is zero proves the format.
+ * whose last field is zero supports the format, and none without seconds does.
  */
 static bool
 may_omit_zero_field(const HtableEvidence *evidence)
@@ -126,7 +126,7 @@ may_omit_zero_field(const HtableEvidence *evidence)
 			memcmp(value.data + value.len - after - strlen(zero), zero, strlen(zero)) == 0)
 			return false;
 	}
-	return zero != NULL;
+	return zero != NULL || strstr(format, "\"T\"") != NULL;
 }
 
 void

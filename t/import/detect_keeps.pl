@@ -101,6 +101,7 @@ my %later = ('a counter that gains a digit' => [ sub { 998_000 + $_ }, 1_000_000
 	'a padded number that outgrows its width' => [ sub { sprintf '%03d', $_ }, 1000 ],
 	"Java's time at a whole second" => [ sub { time_of($_) . '.250Z' }, time_of(1) . 'Z' ],
 	"Java's time at a whole minute" => [ sub { time_of(60 * int($_ / 10) + 30) }, '2024-01-01T01:00' ],
+	"Java's time after whole minutes" => [ sub { substr time_of(60 * ($_ % 60)), 0, 16 }, '2024-01-01T01:00:30' ],
 	"Python's time at a whole second" => [ sub { time_of($_) . '.000250' }, time_of(1) ]);
 for my $case (sort keys %later)
 {
@@ -114,7 +115,7 @@ for my $case (sort keys %later)
 for my $ending (sub { $_ % 2 ? '.250Z' : '.000Z' }, sub {''})
 {
 	like(detect('', map { cell('shop#' . time_of($_) . $ending->(), 'cf:v', 'x') } 1 .. ROWS), qr/^key2 timestamp/m,
-		'a last field that is zero proves the format of a time');
+		'a last field that is zero supports the format of a time');
 }
 like(detect('', map { cell(time_of($_) . '.250Z', 'cf:v', 'x') } 1 .. ROWS), qr/ id timestamp.*omits a last field/,
 	'a whole key that lacks this proof gets a remark');
