@@ -81,6 +81,17 @@ ok(!log_fails_run('LOG:  server process (PID 7) was terminated by signal 9: Kill
 	'... but not for a kill, nor for the faults of earlier runs');
 
 {
+	local @ENV{qw(LOGS ROOT)} = ($logs, $root);
+	is(system('bash', '-c', <<'SH'), 0, "the log of a failed test's own server outlives the next run");
+set -euo pipefail
+. "$ROOT/tools/sandbox/server-logs.sh"
+say() { :; }; postgres_log() { echo "$LOGS/postgres.log"; }
+server_logs_begin; echo evidence >"$HTABLE_SERVER_LOGS/own.log"; server_logs_keep; server_logs_begin
+grep -qx evidence "$LOGS"/failed/*/servers/own.log
+SH
+}
+
+{
 	local @ENV{qw(LOGS ROOT HTABLE_TEST_TIMEOUT)} = ($logs, $root, 0.2);
 	is(system('bash', '-c', <<'SH'), 0, 'a test that hangs is ended, and fails');
 . "$ROOT/tools/sandbox/tests.sh"

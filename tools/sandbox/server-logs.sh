@@ -16,6 +16,7 @@ server_logs_begin() {
     export HTABLE_SERVER_LOGS=$LOGS/servers
     rm -rf "$HTABLE_SERVER_LOGS"
     mkdir -p "$HTABLE_SERVER_LOGS"
+    SERVER_LOGS_SINCE=$(($(date +%s) - 1))
     SERVER_LOG_FROM=$(stat -c %s "$(postgres_log)" 2>/dev/null || echo 0)
 }
 
@@ -32,17 +33,14 @@ server_logs_check() {
     if [ -s "$(test_log server_logs)" ]; then test_left server_logs 0 1 0; fi
 }
 
-# Copies the evidence of a failed run to a new directory, since the next run replaces the logs: the output of the
-# failed tests, the logs of the tests' own servers, and what the sandbox's PostgreSQL has logged meanwhile.
+# Copies the logs that a failed run has written to a new directory, since the next run replaces them.  They include
+# those of the tests' own servers.
 server_logs_keep() {
-    local dir name
+    local dir
     mkdir -p "$LOGS/failed"
     dir=$(mktemp -d "$LOGS/failed/$(date +%Y%m%d-%H%M%S).XXX")
-    cp -R "$HTABLE_SERVER_LOGS" "$dir/servers"
+    (cd "$LOGS" && find . -name failed -prune -o -type f -newermt "@$SERVER_LOGS_SINCE" \
+        -exec cp --parents -t "$dir" {} +) || say "some logs were not copied"
     server_logs_of_run >"$dir/postgresql.log"
-    awk -F '\t' '$3 > 0 { sub(/^sql\/.*/, "sql", $4); print $4 }' "$TESTS_TIMES" | while read -r name; do
-        name=$(test_log "$name")
-        cp "$name" "${name%.log}.diffs" "$dir" 2>/dev/null || true
-    done
     say "the logs of this run are kept in $dir"
 }
