@@ -8,7 +8,6 @@
  */
 #include "join.h"
 
-#include "access/xact.h"
 #include "commands/explain.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -23,6 +22,9 @@
  * examine several times as many rows as they pass on.
  */
 #define SMALL_SHARE	(1.0 / 16)
+
+/* The extra rows for a frequent value dwindle to none as the statement uses this fraction of its budget. */
+#define EXTRA_ROWS_SHARE	0.25
 
 /* A scan fills its cache only after it has read many rows, so together these take at least this many whole scans. */
 #define SCANS_UNTIL_CACHED	2.0
@@ -41,6 +43,7 @@ typedef struct AdaptiveState
 	CustomScanState css;
 	List	   *scans;			/* The HtableScanDescs that the trial limits. */
 	HtableTrial trial;
+	int64		extra_rows;		/* Rows that remain for all further trials together, beyond ITEM_TRIAL_ROWS each. */
 	ExprState  *wanted;			/* Computes the number of rows that the query wants; NULL means all. */
 	Tuplestorestate *held;		/* The rows of a successful trial. */
 	TupleTableSlot *held_slot;
@@ -120,28 +123,25 @@ rows_of_next_trial(const AdaptiveState *state)
 	return is_power_of_two_or_zero ? (int) Min(rows, Max(SMALL_SHARE * rows, HTABLE_READ_COST_IN_ROWS)) : 0;
 }
 
-/*
- * Returns the counter of the extra rows that trials have taken in this statement.  All its joins and their executions
- * share one allowance, also in functions, as they share its budget.
- */
-static int64 *
-extra_rows_taken(void)
+/* Other joins of the statement have extra rows of their own, as has each call of a function, but share its budget. */
+static int64
+extra_rows_of_next_trial(const AdaptiveState *state)
 {
-	static TimestampTz statement = 0;
-	static int64 rows = 0;
+	HtableCharge charge = htable_budget();
+	double		share = EXTRA_ROWS_SHARE * htable_examined_rows_limit;
+	double		used;
 
-	if (statement != GetCurrentStatementStartTimestamp())
-		rows = 0;
-	statement = GetCurrentStatementStartTimestamp();
-	return &rows;
+	if (charge == NULL)
+		return state->extra_rows;
+	used = htable_examined_rows_limit - charge(0);
+	return used < share ? (int64) (state->extra_rows * (1 - used / share)) : 0;
 }
 
 /* Holds back the first plan's first rows.  Returns false if its scans have reached their limit. */
 static bool
 passes_trial(AdaptiveState *state, int64 wanted)
 {
-	int64	   *taken = extra_rows_taken();
-	int64		extra = Max(plan_item(state, ITEM_LONG_TRIAL_ROWS) - plan_item(state, ITEM_TRIAL_ROWS) - *taken, 0);
+	int64		extra = extra_rows_of_next_trial(state);
 
 	state->trial.rows_left = rows_of_next_trial(state) + extra;
 	if (state->trial.rows_left == 0)
@@ -159,7 +159,7 @@ passes_trial(AdaptiveState *state, int64 wanted)
 			tuplestore_puttupleslot(state->held, slot);
 	}
 	set_trial_of_scans(state, NULL);
-	*taken += Max(extra - Max(state->trial.rows_left, 0), 0);
+	state->extra_rows -= Max(extra - Max(state->trial.rows_left, 0), 0);
 	return !htable_trial_has_failed(&state->trial);
 }
 
@@ -194,6 +194,8 @@ begin_adaptive_join(CustomScanState *node, EState *estate, int eflags)
 	foreach(lc, plan->custom_plans)
 		node->custom_ps = lappend(node->custom_ps, ExecInitNode(lfirst(lc), estate, eflags));
 	state->scans = add_outer_scans(NIL, linitial(node->custom_ps));
+	state->extra_rows = plan_item(state, ITEM_LONG_TRIAL_ROWS) - plan_item(state, ITEM_TRIAL_ROWS);
+	Assert(state->extra_rows >= 0);
 	state->wanted = ExecInitExpr(linitial(plan->custom_exprs), &node->ss.ps);
 	state->held = tuplestore_begin_heap(false, false, work_mem);
 	state->held_slot = ExecInitExtraTupleSlot(estate, ExecGetResultType(linitial(node->custom_ps)),

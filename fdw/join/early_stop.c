@@ -8,7 +8,7 @@
  *
  * No statistics tell where the matches lie.  So an adaptive join tries the scan until it has read as much as the
  * lookups are expected to, and then turns to these.  They have no limit, and cost far more for a frequent value.  So
- * a statement's trials may together read as much more as the lookup of the most common value would.  Without such a
+ * a join's trials share a reserve of extra rows, which covers the lookup of the most common value.  Without such a
  * value, the worst case grows with the matches rather than with the table.
  *
  * An adaptive join is worth planning if the scan's worst case loses by a larger factor than the lookups do against its

@@ -35,7 +35,7 @@ extern void htable_guard_risky_join_paths(PlannerInfo *root, RelOptInfo *rel);
 
 /*
  * Returns a path that runs `tried`, but turns to `fallback` if its scans pass on `rows` without filling the LIMIT.
- * A statement's trials may together take the rest up to `long_rows`.  The scans would examine `all_rows` if they read
+ * The difference to `long_rows` is a reserve for all trials together.  The scans would examine `all_rows` if they read
  * to their end.
  */
 extern Path *htable_adaptive_join_path(PlannerInfo *root, Path *tried, Path *fallback, double rows,

@@ -270,6 +270,10 @@ subtest 'the page of a large customer costs no more than the scan alone' => sub 
 		"a statement's trials share their extra rows: $_") for "($first)", 'first_order(f)';
 	is(fallbacks("SELECT (SELECT o.id $from WHERE firm = f $last) FROM unnest(ARRAY[0, 59, 0]) f"), 0,
 		'... and take only what they need');
+	$db->do("BEGIN; DECLARE pages CURSOR FOR SELECT ($first) FROM generate_series(52, 57) f");
+	is(join(' ', map { outcome($db, 'FETCH 1 FROM pages') } 1 .. 6), '10400 10600 10851 11000 11200 11400',
+		'... as do the fetches of a cursor');
+	$db->do('ROLLBACK');
 	$db->do('RESET htable_fdw.examined_rows_limit');
 	$db->do('CREATE TABLE tenant AS SELECT *, 0 AS shop FROM customer; CREATE TABLE shops AS SELECT 0 AS id;'
 		. ' ANALYZE tenant, shops');
