@@ -143,7 +143,7 @@ htable_evidence_classify_key(HtableEvidence *evidence, bool is_part)
 		if (is_part)
 			forget_type(evidence);
 		else
-			class->doubt = "text, if the writer omits a last field that is zero?";
+			class->doubt = "text, if the writer omits fields that are zero?";
 	}
 	if (class->null != NULL || class->type == RC_VALUE_DECIMAL || class->type == RC_VALUE_BOOLEAN ||
 		(evidence->text && (class->format[0] == '\0' || (class->is_epoch && evidence->min_length != EPOCH_KEY_DIGITS))))

@@ -117,7 +117,7 @@ for my $ending (sub { $_ % 2 ? '.250Z' : '.000Z' }, sub {''})
 	like(detect('', map { cell('shop#' . time_of($_) . $ending->(), 'cf:v', 'x') } 1 .. ROWS), qr/^key2 timestamp/m,
 		'a last field that is zero supports the format of a time');
 }
-like(detect('', map { cell(time_of($_) . '.250Z', 'cf:v', 'x') } 1 .. ROWS), qr/ id timestamp.*omits a last field/,
+like(detect('', map { cell(time_of($_) . '.250Z', 'cf:v', 'x') } 1 .. ROWS), qr/ id timestamp.*omits fields/,
 	'a whole key that lacks this proof gets a remark');
 
 # ---- cells as text ----
