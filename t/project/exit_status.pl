@@ -82,12 +82,13 @@ ok(!log_fails_run('LOG:  server process (PID 7) was terminated by signal 9: Kill
 
 {
 	local @ENV{qw(LOGS ROOT)} = ($logs, $root);
-	is(system('bash', '-c', <<'SH'), 0, "the log of a failed test's own server outlives the next run");
+	is(system('bash', '-c', <<'SH'), 0, "a failed run's logs outlive the next run, without older ones");
 set -euo pipefail
 . "$ROOT/tools/sandbox/server-logs.sh"
 say() { :; }; postgres_log() { echo "$LOGS/postgres.log"; }
-server_logs_begin; echo evidence >"$HTABLE_SERVER_LOGS/own.log"; server_logs_keep; server_logs_begin
-grep -qx evidence "$LOGS"/failed/*/servers/own.log
+server_logs_begin; mkdir "$LOGS/part"; touch "$HTABLE_SERVER_LOGS/own.log" "$LOGS/part/test.log"
+touch -d yesterday "$LOGS/old.log"; server_logs_keep; server_logs_begin
+cd "$LOGS"/failed/* && [ -f servers/own.log ] && [ -f part/test.log ] && [ ! -f old.log ]
 SH
 }
 
