@@ -286,10 +286,14 @@ create_trigger(void *arg)
 	return true;
 }
 
+/* The deadline may roll the trigger back even after create_trigger has returned. */
 static void
 try_to_start_logging(MoveCall *call)
 {
-	(void) htable_move_try_locked(&call->locks, create_trigger, call);
+	HtableMoveState before = call->state;
+
+	if (!htable_move_try_locked(&call->locks, create_trigger, call))
+		call->state = before;
 }
 
 /* Runs a step that tries to lock tables.  These stay in call->locks until the next round. */
