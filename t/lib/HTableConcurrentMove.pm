@@ -17,7 +17,7 @@ sub await_switch
 	$holder->do("BEGIN; SELECT FROM $table LIMIT 0");
 	$mover->do($call, { pg_async => PG_ASYNC });
 	my $waits = "SELECT pg_backend_pid() = ANY (pg_blocking_pids($mover->{pg_pid}))";
-	eventually(sub { $mover->pg_ready || $holder->selectrow_array($waits) });
+	eventually(sub { $mover->pg_ready || $holder->selectrow_array($waits) }, $ENV{HTABLE_VALGRIND} ? 900 : ());
 	die "$call has ended early: ", result_of($mover), "\n" if $mover->pg_ready;
 	return;
 }

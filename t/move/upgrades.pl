@@ -36,7 +36,8 @@ CREATE INDEX ON t USING gist (words tsvector_ops (siglen = 64));
 CREATE INDEX ON t (at);
 INSERT INTO t SELECT g, '{a}', '{}', g, '', '2020-01-01'::date + g FROM generate_series(1, 2000) g
 SQL
-my $move = "CALL htable_move_concurrently('t', 'hbase', '$name')";
+# Under Valgrind, the switch of a concurrent move misses its deadline.
+my $move = ($ENV{HTABLE_VALGRIND} ? 'SELECT htable_move' : 'CALL htable_move_concurrently') . "('t', 'hbase', '$name')";
 my ($consent) = error_of($move) =~ /^0A000 .*HINT: .*?(ALTER SERVER [^;]*);/s;
 is(state_of($db, "$consent"), '', "the move's refusal gives the statement that consents");
 is(scalar(() = messages_of($db, $move) =~ /WARNING: +index .* only a definition/g), 2, '... and then it warns');
