@@ -103,7 +103,7 @@ refuse_large_cell(const rc_cell *cell, size_t max_size, rc_error *err)
 {
 	char		format[sizeof(err->message)];
 
-	snprintf(format, sizeof(format), "a cell with the qualifier \"%%s\" is larger than the %zu bytes that HBase takes",
+	snprintf(format, sizeof(format), "a cell is larger than the %zu bytes that HBase takes; its qualifier is \"%%s\"",
 			 max_size);
 	return rc_error_set_with_name(err, RC_TOO_LARGE, format, cell->qualifier);
 }
