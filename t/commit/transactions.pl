@@ -319,9 +319,11 @@ SKIP:
 
 # ---- many regions, many partitions ----
 
-$db->do($_) for "ALTER FOREIGN TABLE acc OPTIONS (ADD parallel_workers '2')", 'SET parallel_setup_cost = 0',
-	'SET parallel_tuple_cost = 0', 'SET htable_fdw.enable_aggregate = off', 'SET min_parallel_table_scan_size = 0';
-begin_anew("INSERT INTO acc SELECT 'n' || i, 'x', i FROM generate_series(1, 2000) i",
+# The plan must not depend on when the session's cached size of the table expires.
+$db->do($_) for "ALTER FOREIGN TABLE acc OPTIONS (ADD parallel_workers '2', ADD use_remote_estimate 'off')",
+	'SET parallel_setup_cost = 0', 'SET parallel_tuple_cost = 0', 'SET htable_fdw.enable_aggregate = off',
+	'SET min_parallel_table_scan_size = 0';
+begin_anew("INSERT INTO acc SELECT 'n' || i, 'x', i FROM generate_series(1, 2000) i", 'ANALYZE acc',
 	'PREPARE counted AS SELECT count(*) FROM acc');
 my $launched = sub {
 	return explain_text($db, 'EXECUTE counted', 'ANALYZE, COSTS OFF, TIMING OFF') =~ /Workers Launched: (\d+)/
@@ -334,7 +336,8 @@ is($launched->(), 0, '... without workers, who do not know them');
 $db->do('COMMIT');
 is($launched->(), 2, '... which come again after COMMIT');
 $db->do($_) for 'DEALLOCATE counted', 'RESET parallel_setup_cost', 'RESET parallel_tuple_cost',
-	'RESET min_parallel_table_scan_size', 'RESET htable_fdw.enable_aggregate';
+	'RESET min_parallel_table_scan_size', 'RESET htable_fdw.enable_aggregate',
+	'ALTER FOREIGN TABLE acc OPTIONS (DROP use_remote_estimate)';
 
 $db->do('CREATE TABLE parted (id text COLLATE "C", n bigint) PARTITION BY RANGE (id)');
 for my $part ([ 'a', 'h' ], [ 'h', 'p' ], [ 'p', 'z' ])
