@@ -419,26 +419,6 @@ htable_pending_note_analyzed(HtablePending *pending, Oid relid, float4 total)
 	}
 }
 
-HtableChangeOrigin
-htable_change_origin(const HtableMapping *mapping, Oid userid)
-{
-	HtableSentinel sentinel;
-
-	if (mapping == NULL)
-		return (HtableChangeOrigin) {.userid = userid};
-	sentinel = htable_mapping_sentinel(mapping);
-	return (HtableChangeOrigin) {
-		.userid = userid,
-		.relid = mapping->relid,
-		.durability = mapping->options->durability,
-		.is_exclusive = htable_why_table_is_not_exclusive(mapping) == NULL,
-		.sentinel = {sentinel.family, sentinel.qualifier},
-		.has_marker = mapping->has_marker && sentinel.column == NULL,
-		.delete_timestamp = mapping->options->delete_timestamp,
-		.has_ttl = mapping->ttl != NULL
-	};
-}
-
 /* Returns the table's entry for this writer, and adds one if needed. */
 static HtableWriterEntry *
 get_writer_entry(HtablePending *pending, const HtableChangeOrigin *writer)

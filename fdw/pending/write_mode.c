@@ -69,6 +69,26 @@ htable_why_table_is_not_exclusive(const HtableMapping *mapping)
 	return mapping->options->shape != HTABLE_SHAPE_ROW ? "The table does not have shape \"row\"." : NULL;
 }
 
+HtableChangeOrigin
+htable_change_origin(const HtableMapping *mapping, Oid userid)
+{
+	HtableSentinel sentinel;
+
+	if (mapping == NULL)
+		return (HtableChangeOrigin) {.userid = userid};
+	sentinel = htable_mapping_sentinel(mapping);
+	return (HtableChangeOrigin) {
+		.userid = userid,
+		.relid = mapping->relid,
+		.durability = mapping->options->durability,
+		.is_exclusive = htable_why_table_is_not_exclusive(mapping) == NULL,
+		.sentinel = {sentinel.family, sentinel.qualifier},
+		.has_marker = mapping->has_marker && sentinel.column == NULL,
+		.delete_timestamp = mapping->options->delete_timestamp,
+		.has_ttl = mapping->ttl != NULL
+	};
+}
+
 static bool
 check_write_mode_guc(int *value, void **extra, GucSource source)
 {
