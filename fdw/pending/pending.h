@@ -221,7 +221,8 @@ typedef struct HtableChangeOrigin
 /*
  * Returns the origin of a role's changes through a foreign table, whose mapping must outlive it.  A row is committed
  * with the origin of its last change or lock, so all must come from here.  `mapping` is NULL for what is no row of a
- * foreign table.  The caller sets only_locks and of_phoenix, which depend on the statement.
+ * foreign table.  The caller sets only_locks and of_phoenix, which depend on the statement.  Defined in
+ * write_mode.c.
  */
 extern HtableChangeOrigin htable_change_origin(const HtableMapping *mapping, Oid userid);
 
