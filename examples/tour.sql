@@ -124,3 +124,38 @@ SELECT id, nama FROM person_here ORDER BY nama <-> 'Putry Wirawn' LIMIT 3;
 SELECT local_table, state, rows_waiting FROM htable_mirrors;
 SELECT htable_mirror_end('person_here');
 DELETE FROM person WHERE id = 'p900000';
+
+\echo '--- 15. A backup, and a copy of the database that gets its own rows'
+\set QUIET on
+\set first :DBNAME
+\o /dev/null
+SELECT htable_drop_table('hbase', table_name, disable => true)
+  FROM htable_list_tables('hbase') WHERE table_name IN ('tour_stock', 'tour_copy:tour_stock');
+DROP DATABASE IF EXISTS tour_shop;
+DROP DATABASE IF EXISTS tour_copy;
+CREATE DATABASE tour_shop;
+\connect tour_shop
+SET client_min_messages = warning;
+CREATE EXTENSION htable_fdw;
+CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', move_layout 'packed');
+CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;
+\o
+\set QUIET off
+CREATE TABLE stock (item text COLLATE "C" PRIMARY KEY, n int);
+INSERT INTO stock VALUES ('apple', 10), ('pear', 20);
+SELECT htable_move('stock', 'hbase', 'tour_stock');
+CALL htable_backup();
+UPDATE stock SET n = n - 1 WHERE item = 'apple';
+CREATE DATABASE tour_copy TEMPLATE tour_shop;
+\connect tour_copy
+SELECT fence FROM htable_backups;
+CALL htable_restore('tour_copy');
+DELETE FROM stock WHERE item = 'pear';
+TABLE stock;
+\connect tour_shop
+TABLE stock;
+\set QUIET on
+\o /dev/null
+SELECT htable_drop_snapshot('hbase', unnest(snapshots)) FROM htable_backups;
+\o
+\connect :first

@@ -37,7 +37,13 @@ write_transaction_to_hbase(void)
 	changes = htable_next_table_with_changes(NULL) != NULL ? htable_commit_begin_and_lock_rows() : NULL;
 	htable_table_lock_for_commit();
 	foreach(lc, htable_pending_bulk_loads())
-		htable_redo_before_write(((HtablePendingBulkLoad *) lfirst(lc))->table_name, (rc_bytes) {0});
+	{
+		const HtablePendingBulkLoad *load = lfirst(lc);
+
+		htable_redo_before_write(load->table_name, (rc_bytes) {0});
+		if (htable_temp_length(load->rows) > 0)
+			htable_backup_log_gap(load->serverid, load->table_name, "it was loaded in bulk", false);
+	}
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
 	has_loads = htable_bulk_stage_loads(htable_pending_bulk_loads());

@@ -287,8 +287,20 @@ extern rc_status rc_admin_split_region(rc_admin *admin, rc_bytes table, rc_bytes
  * (0: its configured default).  Fail with RC_SNAPSHOT_EXISTS, RC_SNAPSHOT_MISSING, RC_ACCESS_DENIED without ADMIN, or
  * RC_TOO_OLD for a ttl without RC_CAN_SNAPSHOT_TTL.
  */
+#define RC_SNAPSHOT_FOREVER	(-1)	/* HConstants.UNSET_SNAPSHOT_PROP, which SnapshotCleanerChore never expires */
+
 extern rc_status rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_t ttl, rc_error *err);
 extern rc_status rc_admin_drop_snapshot(rc_admin *admin, const char *name, rc_error *err);
+
+/* Returns RC_OK if the snapshot is complete, or else RC_SNAPSHOT_MISSING.  Requires no privilege. */
+extern rc_status rc_admin_find_snapshot(rc_admin *admin, const char *name, rc_error *err);
+
+/*
+ * Creates a table from a snapshot, with the permissions that its table had.  Fails with RC_TABLE_EXISTS,
+ * RC_SNAPSHOT_MISSING, RC_NAMESPACE_MISSING, or RC_ACCESS_DENIED without ADMIN.
+ */
+extern rc_status rc_admin_clone_snapshot(rc_admin *admin, rc_bytes table, const char *name, rc_stage *stage,
+										 rc_error *err);
 
 /*
  * Whether a table is enabled.  rc_tablestates lists all tables, unordered, except hbase:meta, which is always enabled.

@@ -6,6 +6,7 @@
  * asked go on by themselves.
  */
 #include "ddl.h"
+#include "fdw/redo/backup_log.h"
 
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -63,6 +64,7 @@ do_chore(FunctionCallInfo fcinfo, rc_chore_kind kind, bool wait)
 	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
+	htable_fence_change(htable_session_server(connection), table_name);
 	(void) htable_run_chore(connection, table_name, kind, wait, NULL);
 	htable_session_release_owned(connection);
 }

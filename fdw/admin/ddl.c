@@ -185,11 +185,9 @@ warn_of_foreign_keys(FunctionCallInfo fcinfo)
 
 /* ---- namespaces ---- */
 
-/* Argument 1 is the namespace's name. */
-static void
-change_namespace(FunctionCallInfo fcinfo, const HtableTableChange *how)
+const char *
+htable_ddl_namespace_name(const char *name)
 {
-	char	   *name = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	const char *must;
 	const char *reason = htable_check_namespace(name, &must);
 
@@ -198,7 +196,14 @@ change_namespace(FunctionCallInfo fcinfo, const HtableTableChange *how)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" is not %s", name, must),
 				 errdetail_internal("%s", reason)));
-	run_change(fcinfo, psprintf("%s:", htable_mapping_name(name).data), how, NULL);
+	return (const char *) htable_mapping_name(name).data;
+}
+
+/* Argument 1 is the namespace's name. */
+static void
+change_namespace(FunctionCallInfo fcinfo, const HtableTableChange *how)
+{
+	run_change(fcinfo, psprintf("%s:", htable_ddl_namespace_name(text_to_cstring(PG_GETARG_TEXT_PP(1)))), how, NULL);
 }
 
 static rc_status
@@ -208,19 +213,25 @@ create_namespace(rc_admin *admin, rc_bytes name, void *what, rc_stage *stage, rc
 	return rc_admin_create_namespace(admin, name, stage, err);
 }
 
+static const HtableTableChange namespace_creation = {
+	.run = create_namespace,
+	.remains = {[RC_STAGE_ASKED] = "HBase was asked to create it, and may be doing so still."},
+};
+
+void
+htable_ddl_create_namespace(HtableConnection *connection, const char *name)
+{
+	change_and_forget(connection, name, &namespace_creation, NULL);
+}
+
 /*
  * htable_create_namespace(server_name, namespace).
  */
 Datum
 htable_create_namespace(PG_FUNCTION_ARGS)
 {
-	static const HtableTableChange creation = {
-		.run = create_namespace,
-		.remains = {[RC_STAGE_ASKED] = "HBase was asked to create it, and may be doing so still."},
-	};
-
 	htable_ddl_check_writable("htable_create_namespace()");
-	change_namespace(fcinfo, &creation);
+	change_namespace(fcinfo, &namespace_creation);
 	PG_RETURN_VOID();
 }
 
@@ -320,6 +331,7 @@ read_split_keys(ArrayType *array, NewTable *new)
 
 static const HtableTableChange table_creation = {
 	.run = create_table,
+	.gap = "it was created anew",
 	.remains = {[RC_STAGE_ASKED] = "HBase was asked to create it, and may be doing so still."},
 };
 
@@ -331,6 +343,18 @@ htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc
 	new.endpoint = htable_endpoints_reveal_cells(connection) ? NULL : HTABLE_ROWS_CLASS;
 	read_split_keys(split_keys, &new);
 	change_and_forget(connection, table_name, &table_creation, &new);
+}
+
+static rc_status
+clone_snapshot(rc_admin *admin, rc_bytes table, void *snapshot, rc_stage *stage, rc_error *err)
+{
+	return rc_admin_clone_snapshot(admin, table, snapshot, stage, err);
+}
+
+void
+htable_ddl_clone_snapshot(HtableConnection *connection, const char *table_name, const char *snapshot)
+{
+	change_and_forget(connection, table_name, &(HtableTableChange) {clone_snapshot}, unconstify(char *, snapshot));
 }
 
 /* Checks an endpoint that the table of the first two arguments has got. */
@@ -368,6 +392,7 @@ drop_table(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_erro
 
 static const HtableTableChange table_deletion = {
 	.run = drop_table,
+	.gap = "it was dropped",
 	.removes_rows = true,
 	.remains = {
 		[RC_STAGE_DISABLING] = "It has its rows, but may be disabled.",
@@ -480,6 +505,7 @@ htable_alter_family(PG_FUNCTION_ARGS)
 	}
 	how.removes_rows = wanted.change == RC_FAMILY_DROP;
 	how.family = wanted.family->name;
+	how.gap = "its column families were changed";
 	change(fcinfo, &how, &wanted);
 	PG_RETURN_VOID();
 }

@@ -61,6 +61,23 @@ extern void htable_ddl_create_table(HtableConnection *connection, const char *ta
 extern void htable_ddl_drop_table(HtableConnection *connection, const char *table_name, bool disable);
 extern void htable_ddl_change_family(HtableConnection *connection, const char *table_name, rc_family_change action,
 									 rc_family_spec *family);
+extern void htable_ddl_clone_snapshot(HtableConnection *connection, const char *table_name, const char *snapshot);
+
+/* Returns the name of a namespace in UTF-8, or raises 22023. */
+extern const char *htable_ddl_namespace_name(const char *name);
+
+/* Creates a namespace, whose name is given as "name:". */
+extern void htable_ddl_create_namespace(HtableConnection *connection, const char *name);
+
+/* ---- snapshot_calls.c ---- */
+
+/* Takes a snapshot with a ttl in seconds, or deletes it if table_name is NULL.  Both names are in UTF-8. */
+extern rc_status htable_request_snapshot(HtableConnection *connection, const char *table_name, const char *name,
+										 int64 ttl, rc_error *err);
+
+/* Raises the error of such a request.  Here the snapshot's name is in the database's encoding. */
+extern void htable_raise_snapshot_failure(HtableConnection *connection, const char *table_name, const char *name,
+										  const rc_error *err) pg_attribute_noreturn();
 
 /* ---- split_keys.c ---- */
 

@@ -18,7 +18,6 @@ PG_FUNCTION_INFO_V1(htable_drop_snapshot);
 
 typedef struct SnapshotRequest
 {
-	const char *given;			/* Name of the snapshot, in the database's encoding. */
 	const char *name;			/* Name of the snapshot, in UTF-8. */
 	int64		ttl;			/* Lifetime in seconds; 0 if not given. */
 } SnapshotRequest;
@@ -32,33 +31,40 @@ send_snapshot_request(rc_admin *admin, rc_bytes table, void *arg, rc_error *err)
 		rc_admin_drop_snapshot(admin, request->name, err);
 }
 
-static void
-raise_snapshot_failure(rc_error *err, const char *server_name, const char *table_name, const SnapshotRequest *request)
+rc_status
+htable_request_snapshot(HtableConnection *connection, const char *table_name, const char *name, int64 ttl, rc_error *err)
+{
+	htable_session_has_written();
+	return htable_master_ask(connection, send_snapshot_request, table_name, 0, &(SnapshotRequest) {name, ttl}, err);
+}
+
+void
+htable_raise_snapshot_failure(HtableConnection *connection, const char *table_name, const char *name,
+							  const rc_error *err)
 {
 	bool		of_snapshot = err->status == RC_SNAPSHOT_EXISTS || err->status == RC_SNAPSHOT_MISSING;
 
 	if (err->status == RC_ACCESS_DENIED)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied by HBase for snapshot \"%s\"", request->given),
+				 errmsg("permission denied by HBase for snapshot \"%s\"", name),
 				 errdetail_internal("%s", htable_host_text(err->message))));
-	htable_host_raise(err, server_name, of_snapshot || table_name == NULL ? request->given : table_name);
+	htable_host_raise(err, htable_session_server_name(connection), of_snapshot || table_name == NULL ? name : table_name);
 }
 
 /* Asks the master to take a snapshot of the table, or to delete the snapshot if table_name is NULL. */
 static void
 take_or_delete_snapshot(const char *server_name, const char *table_name, const char *snapshot, int64 ttl)
 {
-	SnapshotRequest request = {snapshot, htable_checked_snapshot_name(snapshot), ttl};
+	const char *name = htable_checked_snapshot_name(snapshot);
 	HtableConnection *connection = htable_ddl_acquire(server_name);
 	rc_error	err;
 
 	/* The master has no distinct error for a missing table, so describe the table first. */
 	if (table_name != NULL)
 		rc_table_desc_free(htable_master_describe_if_allowed(connection, table_name));
-	htable_session_has_written();
-	if (htable_master_ask(connection, send_snapshot_request, table_name, 0, &request, &err) != RC_OK)
-		raise_snapshot_failure(&err, server_name, table_name, &request);
+	if (htable_request_snapshot(connection, table_name, name, ttl, &err) != RC_OK)
+		htable_raise_snapshot_failure(connection, table_name, snapshot, &err);
 	htable_session_release_owned(connection);
 }
 

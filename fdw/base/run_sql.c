@@ -90,3 +90,23 @@ htable_query_oids(Oid object, const char *query)
 		oids = lappend_oid(oids, atooid(lfirst(lc)));
 	return oids;
 }
+
+void
+htable_procedure_begin(FunctionCallInfo fcinfo, const char *name)
+{
+	if (fcinfo->context == NULL || !IsA(fcinfo->context, CallContext) || ((CallContext *) fcinfo->context)->atomic ||
+		IsSubTransaction())
+		ereport(ERROR,
+				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+				 errmsg("%s cannot run inside a transaction block or a function", name)));
+	SPI_connect_ext(SPI_OPT_NONATOMIC);
+	htable_procedure_commit();
+}
+
+/* Under SERIALIZABLE, the procedure's reads would make the application's transactions fail. */
+void
+htable_procedure_commit(void)
+{
+	SPI_commit();
+	SetConfigOption("transaction_isolation", "read committed", PGC_USERSET, PGC_S_OVERRIDE);
+}

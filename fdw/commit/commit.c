@@ -8,6 +8,7 @@
  * lock, check and write.  If all tables are exclusive, the second step stores the mutations, and redo.h takes over.
  */
 #include "commit.h"
+#include "fdw/redo/backup_log.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"
@@ -308,6 +309,23 @@ size_and_read_first_batch(Commit *commit)
 	(void) read_next_batch_of_changes(commit);
 }
 
+/* Does the COMMIT write a table that is in a backup?  Its record in the log is then a local change. */
+static bool
+is_logged(const Commit *commit)
+{
+	bool		found = false;
+	ListCell   *lc;
+
+	foreach(lc, commit->parts)
+	{
+		const CommitPart *part = lfirst(lc);
+
+		found |= part->has_writes &&
+			htable_backup_has_table(htable_pending_server_oid(part->pending), part->apply->table_name, NULL);
+	}
+	return found;
+}
+
 /*
  * Reads the clock, to timestamp the writes to exclusive tables.  This must happen after all locks are taken, and
  * before the rows are looked up.
@@ -332,8 +350,9 @@ choose_exclusive_write_timestamp(Commit *commit)
 	}
 	if (commit->uses_redo)
 		return;
-	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_xact_changed_local_tables() :
-		TransactionIdIsValid(GetTopTransactionIdIfAny());
+	commit->has_local_changes = is_logged(commit) ||
+		(exclusive == list_length(commit->parts) ? htable_xact_changed_local_tables() :
+		 TransactionIdIsValid(GetTopTransactionIdIfAny()));
 	if (exclusive > 0)
 		htable_journal_set_exclusive_time(now, exclusive == list_length(commit->parts) && !commit->has_local_changes);
 }
@@ -545,6 +564,7 @@ check_conditions_of_batch(Commit *commit)
 			htable_commit_report_add(part->apply, part->rows, false);
 			continue;
 		}
+		htable_log_writes_without_redo(part->apply, part->writes);
 		if (part->writes != NIL && commit->first_writer == NULL)
 			commit->first_writer = part;
 		if (part->writes != NIL)
@@ -674,6 +694,16 @@ htable_commit_begin_and_lock_rows(void)
 	return commit->parts != NIL ? commit : NULL;
 }
 
+/* A logged row must not reach HBase before its record has committed.  An upsert has not been probed yet. */
+static bool
+single_row_needs_redo(Commit *commit)
+{
+	const CommitPart *part = linitial(commit->parts);
+
+	return is_logged(commit) &&
+		(htable_pending_total_rows() > 1 || !part->has_upsert || htable_can_probe_upsert(part->apply, linitial(part->rows)));
+}
+
 bool
 htable_commit_choose_redo(HtableCommit *commit)
 {
@@ -692,7 +722,8 @@ htable_commit_choose_redo(HtableCommit *commit)
 	}
 	/* A single row is atomic by itself.  But if it arrived late, other writers would have maintained wrong entries. */
 	if (!has_writes ||
-		(commit->single_batch && !commit->changes_entries && writes == 1 && !htable_xact_changed_local_tables()))
+		(commit->single_batch && !commit->changes_entries && writes == 1 && !htable_xact_changed_local_tables() &&
+		 !single_row_needs_redo(commit)))
 		return false;
 	commit->uses_redo = !commit->cannot_probe &&
 		htable_redo_begin(commit->single_batch ? writes : htable_pending_total_rows(), commit->single_batch);

@@ -87,6 +87,9 @@ extern bool htable_redo_begin(int64 rows, bool is_small);
 /* Stores looked-up changes of one table, in key order.  Returns their kinds, for the probes. */
 extern List *htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows);
 
+/* If their table is in a backup, logs the looked-up changes of a COMMIT that does not use htable_redo. */
+extern void htable_log_writes_without_redo(HtableApply *apply, const List *rows);
+
 /* Completes the entry, and prepares all that sending needs. */
 extern void htable_redo_before_commit(void);
 

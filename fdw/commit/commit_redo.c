@@ -6,6 +6,7 @@
  * be read there, since that might raise an error; so a temporary file keeps a copy of the pieces.
  */
 #include "commit.h"
+#include "fdw/redo/backup_log.h"
 
 #include "access/table.h"
 #include "access/xact.h"
@@ -99,6 +100,10 @@ store_item(const HtableApply *apply, rc_journal_item *item, StringInfo actions, 
 	if (running.piece.len >= PIECE_BYTES)
 		store_piece();
 	item->change = htable_bytes_view(actions->data, actions->len);
+	htable_backup_log_actions(apply->connection, (HtableLogRecord) {
+		.table_name = apply->table_name,.nrows = stored->nrows,.max_cells = running.entry.head.max_cells,
+		.actions = item->change
+	});
 	htable_arena_raise_if_failed(rc_journal_pack_item(&htable_arena, item, &packed));
 	MemoryContextSwitchTo(running.context);
 	stored->connection = htable_session_hold(htable_session_retain(apply->connection));
@@ -118,12 +123,9 @@ static void
 append_action(const HtableApply *apply, const HtableRowChange *row, rc_action *action, StringInfo actions)
 {
 	rc_bytes	packed;
-	int			ncells = 0;
 
 	Assert(htable_change_is_unconditional(apply, row));
-	for (size_t i = 0; i < action->nmutations; i++)
-		ncells += action->mutations[i].ncells;
-	running.entry.head.max_cells = Max(running.entry.head.max_cells, ncells);
+	running.entry.head.max_cells = Max(running.entry.head.max_cells, htable_count_cells_of_action(action));
 	action->tag = row->relid | (uint64) htable_privilege_for_change(&row->net) << HTABLE_REDO_OPERATION_SHIFT |
 		(htable_change_moves_row(row) ? HTABLE_REDO_MOVES : 0);
 	htable_sender_defer(apply->sender, action);
@@ -166,6 +168,40 @@ htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List
 	MemoryContextSwitchTo(caller);
 	pfree(actions->data);
 	return kinds;
+}
+
+void
+htable_log_writes_without_redo(HtableApply *apply, const List *rows)
+{
+	Oid			serverid = htable_session_server(apply->connection);
+	HtableLogRecord record = {.table_name = apply->table_name};
+	StringInfo	actions;
+	const ListCell *lc;
+
+	if (rows == NIL || !htable_backup_has_table(serverid, apply->table_name, NULL))
+		return;
+	actions = makeStringInfo();
+	foreach(lc, rows)
+	{
+		rc_action	action;
+		rc_bytes	packed;
+
+		if (!htable_change_is_unconditional(apply, lfirst(lc)))
+		{
+			htable_backup_log_gap(serverid, apply->table_name, "a COMMIT has written it as a shared table", false);
+			return;
+		}
+		action = htable_make_action_for_change(apply, lfirst(lc));
+		if (action.nmutations == 0)
+			continue;
+		htable_arena_raise_if_failed(rc_redo_pack_action(&htable_arena, &action, &packed));
+		appendBinaryStringInfoNT(actions, (const char *) packed.data, (int) packed.len);
+		record.max_cells = Max(record.max_cells, htable_count_cells_of_action(&action));
+		record.nrows++;
+	}
+	record.actions = htable_bytes_view(actions->data, actions->len);
+	if (record.nrows > 0)
+		htable_backup_log_actions(apply->connection, record);
 }
 
 void

@@ -307,13 +307,10 @@ scan_table(Oid relid, HtableIndexDefinition *index, BuildPass pass)
 	HtableMapping *table = htable_mapping_make(relid);
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, build.userid));
 	bool		creates = pass == PASS_WHOLE || pass == PASS_CREATE;
-	uint32		random;
 
 	check_table_can_have_index(connection, table, index);
-	if (!pg_strong_random(&random, sizeof(random)))
-		elog(ERROR, "could not generate a random number");
 	if (creates)
-		index->id = MemoryContextStrdup(caller, htable_index_id(table, index, random));
+		index->id = MemoryContextStrdup(caller, htable_index_id(table, index, (uint32) htable_random_number()));
 	build.set = htable_index_set_open(connection, table, list_make1(index));
 	build.pending = htable_pending_find(table->serverid, table->table_name);
 	htable_redo_before_write(table->table_name, (rc_bytes) {0});
@@ -516,6 +513,14 @@ htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 	if (old != NULL && !concurrently)
 		htable_release_index_table(relid, old);
 	pgstat_progress_end_command();
+}
+
+void
+htable_index_create_invalid(Oid relid, HtableIndexDefinition *index)
+{
+	scan_table(relid, index, PASS_CREATE);
+	index->is_invalid = true;
+	htable_index_store(relid, index->name, index);
 }
 
 /* ---- unused tables ---- */

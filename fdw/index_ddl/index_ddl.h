@@ -61,6 +61,9 @@ extern void htable_pin_exclusive_options(Oid relid);
 extern void htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently);
 extern void htable_index_drop(Oid relid, const char *name, bool concurrently);
 
+/* Gives an index a new ID and an empty HBase table, as the first step of CREATE INDEX CONCURRENTLY does. */
+extern void htable_index_create_invalid(Oid relid, HtableIndexDefinition *index);
+
 /* Locks a relation without holding up other statements behind a long transaction. */
 extern void htable_lock_concurrently(Oid relid, LOCKMODE mode);
 
@@ -94,6 +97,9 @@ extern IndexStmt *htable_validate_unbuilt_index(Oid relid, IndexStmt *stmt);
 
 /* Returns the names of the HBase tables that this database has created for indexes, and that no definition names. */
 extern List *htable_unused_index_tables(HtableConnection *connection);
+
+/* Drops those of them that belong to one HBase table, such as the tables of interrupted builds. */
+extern void htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_name);
 
 /* ---- index_commands.c ---- */
 

@@ -61,6 +61,20 @@ htable_unused_index_tables(HtableConnection *connection)
 	return unused;
 }
 
+void
+htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_name)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_unused_index_tables(connection))
+	{
+		const char *name = lfirst(lc);
+
+		if (strcmp(pnstrdup(name, strrchr(name, '.') - name), table_name) == 0)
+			htable_ddl_drop_table(connection, name, true);
+	}
+}
+
 static bool
 list_unused_tables(void *arg)
 {

@@ -4,6 +4,7 @@
  */
 #include "migrate.h"
 #include "fdw/index/maintain.h"
+#include "fdw/redo/backup_log.h"
 
 #include "access/table.h"
 #include "catalog/pg_proc.h"
@@ -93,7 +94,10 @@ htable_release_index_table(Oid relid, const HtableIndexDefinition *definition)
 
 	if (definition->unbuilt != NULL)
 		return;
-	if (!drops)
+	/* The index's table is the original's, so no hint may offer to drop it. */
+	if (htable_why_table_is_fenced(serverid, htable_hbase_table_of(relid)) != NULL)
+		drops = false;
+	else if (!drops)
 		htable_notice_index_table_is_left(relid, definition);
 	htable_drop_index_table_if_unused(relid, drops ? userid : InvalidOid, definition);
 }

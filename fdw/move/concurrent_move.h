@@ -102,9 +102,6 @@ extern char *htable_move_expected_mark(const HtableMoveState *state, const char 
 /* Does this mark show that the HBase table belongs to the move, on this server? */
 extern bool htable_move_owns_mark(const HtableMoveState *state, const char *table_name, const char *mark);
 
-/* Drops the HBase tables of the move's indexes that no definition names, such as those of interrupted builds. */
-extern void htable_move_drop_unused_indexes(HtableConnection *connection, const char *table_name);
-
 /* ---- move_locks.c: transactions and locks ---- */
 
 /* Locks of a step that must not hold up the application. */
@@ -124,9 +121,6 @@ typedef struct HtableMoveLocks
  */
 extern Oid	htable_move_begin_procedure(FunctionCallInfo fcinfo, const char *name);
 extern void htable_move_end_procedure(Oid relid);
-
-/* Commits, and begins a READ COMMITTED transaction. */
-extern void htable_move_commit(void);
 
 /*
  * Turns lock_timeout off until the commit.  The setting is meant to keep queries from queuing behind a waiting session,

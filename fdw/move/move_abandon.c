@@ -45,7 +45,7 @@ stop_logging(Oid relid)
 		locks.tables = htable_move_exclude_maintenance(relid, false);
 		(void) htable_check_caller_owns_table(relid);
 		is_stopped = !OidIsValid(htable_move_trigger_of(relid)) || htable_move_try_locked(&locks, drop_trigger, &relid);
-		htable_move_commit();
+		htable_procedure_commit();
 		if (is_stopped)
 			return;
 		htable_move_await_lock_holders(&locks);
@@ -63,7 +63,7 @@ drop_hbase_tables(void *arg)
 		htable_foreign_tables_naming(htable_session_server(connection), move->hbase_name) == NIL)
 	{
 		htable_redo_before_write(move->hbase_name, (rc_bytes) {0});
-		htable_move_drop_unused_indexes(connection, move->hbase_name);
+		htable_drop_unused_indexes_of(connection, move->hbase_name);
 		htable_ddl_drop_table(connection, move->hbase_name, true);
 	}
 	else if (mark != NULL)

@@ -135,7 +135,7 @@ take_over(MoveCall *call, const char *mark)
 	if (mark != NULL && strncmp(mark, copying, strlen(copying)) != 0)
 		refuse_to_resume(call, "This server has been promoted, and the former primary may have finished the move.");
 	call->state.timeline = GetWALInsertionTimeLine();
-	call->state.takeover = htable_move_random_number();
+	call->state.takeover = htable_random_number();
 	call->state.is_completing = false;
 	if (mark != NULL)
 		htable_move_change_mark(call->connection, call->hbase_name,
@@ -185,7 +185,7 @@ run_step(MoveCall *call, MoveStep step)
 	htable_session_release_owned(call->connection);
 	PopActiveSnapshot();
 	htable_move_end_call(call->move);
-	htable_move_commit();
+	htable_procedure_commit();
 }
 
 /* The view shows a phase only once it is committed. */
@@ -245,7 +245,7 @@ create_copy_and_log(MoveCall *call)
 	htable_move_take_fingerprints(state);
 	state->database = MyDatabaseId;
 	state->started_at = htable_instant_now();
-	state->attempt = htable_move_random_number();
+	state->attempt = htable_random_number();
 	state->timeline = GetWALInsertionTimeLine();
 }
 
@@ -262,7 +262,7 @@ resume(MoveCall *call)
 			htable_index_store(call->state.copy, ((HtableIndexDefinition *) lfirst(lc))->name, NULL);
 	}
 	if (call->state.phase == HTABLE_MOVE_INDEX)
-		htable_move_drop_unused_indexes(call->connection, call->hbase_name);
+		htable_drop_unused_indexes_of(call->connection, call->hbase_name);
 }
 
 static void
@@ -515,6 +515,14 @@ mark_complete(MoveCall *call)
 	call->is_marked_complete = true;
 }
 
+/* The switch has no time for a snapshot, so that precedes it, and the copy's changes are logged from then on. */
+static void
+back_up_copy(MoveCall *call)
+{
+	unlock_local_table(call);
+	(void) htable_backup_add_moved_table(call->state.copy);
+}
+
 /* The layout of the columns is that of the copy.  The table's settings may have changed since. */
 static HtableMoveDeclaration
 declaration_of_copy(const MoveCall *call)
@@ -547,7 +555,7 @@ switch_tables(void *arg)
 
 	check_state(call);
 	htable_move_check_table(move);
-	if (match_indexes(call) != NIL ||
+	if (!htable_backup_covers_move(call->state.copy) || match_indexes(call) != NIL ||
 		list_length(htable_load_index_definitions(call->state.copy)) !=
 		list_length(htable_built_indexes(move->indexes)))
 		return false;
@@ -563,6 +571,7 @@ switch_tables(void *arg)
 	htable_move_build_indexes(move);
 	htable_move_trust_statistics_of_range(move);
 	htable_move_restore_foreign_keys(move, move->relid);
+	move->is_backed_up = htable_backup_after_switch(move->relid);
 	htable_move_report_behavior_changes(move);
 	htable_move_report_size(move, call->connection, call->local_bytes, call->megabytes);
 	return true;
@@ -586,6 +595,8 @@ attempt_switch(MoveCall *call)
 	htable_move_await_lock_holders(&call->locks);
 	if (!call->is_marked_complete)
 		run_step(call, mark_complete);
+	if (!htable_backup_covers_move(call->state.copy))
+		run_step(call, back_up_copy);
 }
 
 /* ---- the procedure ---- */

@@ -44,14 +44,6 @@ procedure_lock(Oid relid)
 	return tag;
 }
 
-/* Under SERIALIZABLE, the move's reads would make the application's transactions fail. */
-void
-htable_move_commit(void)
-{
-	SPI_commit();
-	SetConfigOption("transaction_isolation", "read committed", PGC_USERSET, PGC_S_OVERRIDE);
-}
-
 void
 htable_move_waive_lock_timeout(void)
 {
@@ -66,15 +58,9 @@ htable_move_begin_procedure(FunctionCallInfo fcinfo, const char *name)
 
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", "local_table")));
-	if (fcinfo->context == NULL || !IsA(fcinfo->context, CallContext) || ((CallContext *) fcinfo->context)->atomic ||
-		IsSubTransaction())
-		ereport(ERROR,
-				(errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-				 errmsg("%s cannot run inside a transaction block or a function", name)));
+	htable_procedure_begin(fcinfo, name);
 	htable_ddl_check_writable(name);
 	(void) htable_check_caller_owns_table(relid);
-	SPI_connect_ext(SPI_OPT_NONATOMIC);
-	htable_move_commit();
 	htable_move_waive_lock_timeout();
 	if (LockAcquire(&tag, ExclusiveLock, true, true) != LOCKACQUIRE_OK)
 		ereport(ERROR,

@@ -438,14 +438,6 @@ check_server_usage_privilege(const HtableTableMove *move, const char *server_nam
 	}
 }
 
-/* The move reads only the rows that it has written, and would fail only after it had written them all. */
-static void
-waive_budget(void)
-{
-	(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "-1", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-							 true, 0, false);
-}
-
 void
 htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *key)
 {
@@ -454,7 +446,8 @@ htable_move_prepare(HtableTableMove *move, const char *server_name, ArrayType *k
 	move->serverid = get_foreign_server_oid(server_name, false);
 	htable_migrate_lock_column_types(move->relid);
 	choose_row_key_columns(move, key);
-	waive_budget();
+	/* The move reads only the rows that it has written, and would fail only after it had written them all. */
+	htable_waive_budget();
 }
 
 void
@@ -494,6 +487,7 @@ htable_move(PG_FUNCTION_ARGS)
 	move_table_to_hbase(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	htable_session_release_owned(connection);
 	htable_move_restore_foreign_keys(move, move->relid);
+	move->is_backed_up = htable_backup_add_moved_table(move->relid);
 	htable_move_report_behavior_changes(move);
 	htable_move_end_call(move);
 	PG_RETURN_VOID();

@@ -86,14 +86,16 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 	const HtableMapping *mapping = htable_mapping_make(move->relid);
 	ListCell   *lc;
 
-	ereport(NOTICE,
-			(errmsg("dumps and backups of PostgreSQL now omit the rows of table \"%s\"", move->relname),
-			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".",
-					   htable_host_text(mapping->table_name)),
-			 errhint("Back up the rows with htable_snapshot().")));
-	if (htable_migrate_notices_enabled() && !mapping->options->exclusive)
+	if (!move->is_backed_up)
 		ereport(NOTICE,
-				(errmsg("the option \"exclusive\" would give table \"%s\" atomic and faster COMMITs, and allow "
+				(errmsg("dumps and backups of PostgreSQL now omit the rows of table \"%s\"", move->relname),
+				 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".",
+						   htable_host_text(mapping->table_name)),
+				 errhint("A superuser can protect the rows with CALL htable_backup().")));
+	if ((htable_migrate_notices_enabled() || move->is_backed_up) && !mapping->options->exclusive)
+		ereport(move->is_backed_up ? WARNING : NOTICE,
+				(move->is_backed_up ? errmsg("backups need the option \"exclusive\" on table \"%s\"", move->relname) :
+				 errmsg("the option \"exclusive\" would give table \"%s\" atomic and faster COMMITs, and allow "
 						"indexes", move->relname),
 				 errhint("If only this PostgreSQL server writes the HBase table, run: "
 						 "ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));

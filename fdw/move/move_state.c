@@ -156,20 +156,6 @@ htable_move_owns_mark(const HtableMoveState *state, const char *table_name, cons
 		 (state->is_completing && strcmp(mark, htable_move_expected_mark(state, table_name, true, true)) == 0));
 }
 
-void
-htable_move_drop_unused_indexes(HtableConnection *connection, const char *table_name)
-{
-	ListCell   *lc;
-
-	foreach(lc, htable_unused_index_tables(connection))
-	{
-		const char *name = lfirst(lc);
-
-		if (strcmp(pnstrdup(name, strrchr(name, '.') - name), table_name) == 0)
-			htable_ddl_drop_table(connection, name, true);
-	}
-}
-
 /* ---- the view ---- */
 
 static void

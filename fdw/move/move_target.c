@@ -63,16 +63,6 @@ htable_move_concurrent_mark(const char *hbase_name, bool is_complete)
 					database_and_table_identity(hbase_name));
 }
 
-uint64
-htable_move_random_number(void)
-{
-	uint64		number;
-
-	if (!pg_strong_random(&number, sizeof(number)))
-		ereport(ERROR, (errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate a random number")));
-	return number;
-}
-
 static rc_family_spec *
 family_spec_with_mark(const char *mark)
 {
@@ -173,7 +163,7 @@ htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMo
 	attempt->userid = move->owner;
 	attempt->hbase_name = pstrdup(hbase_name);
 	attempt->identity = psprintf("%s " UINT64_FORMAT, database_and_table_identity(hbase_name),
-								 htable_move_random_number());
+								 htable_random_number());
 	attempt->subtransaction = GetCurrentSubTransactionId();
 	attempts = lappend(attempts, attempt);
 	MemoryContextSwitchTo(caller);

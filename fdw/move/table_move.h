@@ -15,6 +15,7 @@
 #ifndef HTABLE_TABLE_MOVE_H
 #define HTABLE_TABLE_MOVE_H
 
+#include "fdw/backup/backup.h"
 #include "fdw/references/references.h"
 
 #include "catalog/pg_namespace.h"
@@ -43,6 +44,7 @@ typedef struct HtableTableMove
 	List	   *key;			/* Numbers of the row key's columns; NIL while a key column has yet to be generated. */
 	Oid			key_index;		/* The unique index that the row key replaces, with its constraint; or InvalidOid. */
 	Oid			serverid;
+	bool		is_backed_up;	/* The database has backups, which now include the table. */
 	char	   *consent;		/* A hint on how to keep the refused indexes as definitions, or NULL. */
 	const char *caution;		/* What to know before running the remedies, or NULL. */
 	bool		drops_indexes;
@@ -297,7 +299,6 @@ extern void htable_move_create_hbase_table(HtableConnection *connection, const H
 
 /* Returns the beginning of a concurrent move's mark: its state, this database and the table's name. */
 extern char *htable_move_concurrent_mark(const char *table_name, bool is_complete);
-extern uint64 htable_move_random_number(void);
 
 /* A change of the mark reopens the table's regions. */
 extern void htable_move_create_marked_table(HtableConnection *connection, const char *table_name, const char *mark,

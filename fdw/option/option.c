@@ -516,6 +516,9 @@ static const HtableOption rows[] = {
 		"Marks the partition of htable_add_parent. The value is table_name if the function has also added that "
 		"option, and otherwise true.",
 	.check = htable_check_reason},
+	{ForeignTableRelationId, "backup_identity", HTABLE_OPTION_STRING, NULL, IN_TABLE(backup_identity),
+		"The database in which the table is backed up. htable_backup sets it, and it fences the table in any copy.",
+	.check = htable_check_reason},
 	{ForeignTableRelationId, "insert_mode", HTABLE_OPTION_CHOICE, "insert", IN_TABLE(insert_mode),
 		"What INSERT and COPY do with an existing row: insert raises an error, and upsert overwrites its columns without checking.",
 	.choices = insert_mode_choices},

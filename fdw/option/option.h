@@ -294,6 +294,7 @@ typedef struct HtableTableOptions
 	char	   *read_only_reason;
 	char	   *local_definition;	/* JSON, which move_definition.c describes. */
 	char	   *added_parent;
+	char	   *backup_identity;	/* See redo/backup_fence.c. */
 	bool		truncatable;
 	HtableWriteMode write_mode;
 	bool		bulk_skips_peers;
@@ -510,6 +511,9 @@ extern void htable_append_column(StringInfo out, rc_bytes family, rc_bytes quali
 
 #define HTABLE_INDEX_ID_DIGITS		16
 
+/* The HBase table of an index has the name of the indexed one, this infix and the index's ID. */
+#define HTABLE_INDEX_TABLE_INFIX	".index_"
+
 /* The Lists have C strings. */
 typedef struct HtableIndexDefinition
 {
@@ -545,6 +549,7 @@ extern char *htable_index_definitions_write(const List *definitions);
 
 extern HtableIndexDefinition *htable_index_definition_named(const List *definitions, const char *name);
 extern bool htable_is_index_id(const char *text);
+extern bool htable_is_index_table_name(const char *name);
 
 /* ---- option_files.c: tables of files ---- */
 

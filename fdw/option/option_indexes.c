@@ -208,3 +208,12 @@ htable_index_definition_named(const List *definitions, const char *name)
 	}
 	return NULL;
 }
+
+bool
+htable_is_index_table_name(const char *name)
+{
+	const char *suffix = strrchr(name, '.');
+
+	return suffix != NULL && strncmp(suffix, HTABLE_INDEX_TABLE_INFIX, strlen(HTABLE_INDEX_TABLE_INFIX)) == 0 &&
+		htable_is_index_id(suffix + strlen(HTABLE_INDEX_TABLE_INFIX));
+}

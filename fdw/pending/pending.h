@@ -369,6 +369,9 @@ extern void htable_table_lock(const char *table_name, bool is_load);
 /* Releases the table lock for conditional writes early, in the subtransaction that has taken it. */
 extern void htable_table_unlock(const char *table_name);
 
+/* Waits for the transactions that have locked the table, without holding up any other. */
+extern void htable_wait_for_table_lockers(const char *table_name);
+
 /* Does a bulk load or a COMMIT wait for the caller's table lock for conditional writes? */
 extern bool htable_table_has_waiters(const char *table_name);
 

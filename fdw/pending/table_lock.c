@@ -15,6 +15,7 @@
 
 #include "access/xlog.h"
 #include "common/hashfn.h"
+#include "storage/lmgr.h"
 
 /*
  * Number of shared counters for htable_writer_start_counter.  If two tables share one, a single-row COMMIT may do a
@@ -123,6 +124,12 @@ htable_wait_for_bulk_loads(const char *table_name, bool wants_epoch)
 		(void) acquire_table_lock(table_name, RowShareLock, false);
 	release_table_lock(table_name, has_no_writers ? ShareLock : RowShareLock);
 	return epoch;
+}
+
+void
+htable_wait_for_table_lockers(const char *table_name)
+{
+	WaitForLockers(table_lock_tag(table_name), ExclusiveLock, false);
 }
 
 bool

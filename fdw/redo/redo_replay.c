@@ -4,7 +4,7 @@
  *
  * A table that fails does not keep the other tables from getting their rows.
  */
-#include "redo.h"
+#include "backup_log.h"
 
 #include "access/table.h"
 #include "access/xact.h"
@@ -105,6 +105,7 @@ replay_item(HtableRedoReplay *replay, HtableRedoSender *sender, const rc_journal
 
 	if (failure != NULL)
 		return htable_redo_postpone(sender, item) ? failure : NULL;
+	htable_fence_change(item->server, table_name);
 	if ((connection = connect_for_item(item, item->user, false, &sender->error)) == NULL)
 		connection = connect_for_item(item, GetUserId(), replay->as_caller, &sender->error);
 	if (connection != NULL && sender->error.status == RC_OK)

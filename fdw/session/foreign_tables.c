@@ -121,6 +121,7 @@ static struct
 	MemoryContext context;
 	List	   *tables;
 	List	   *exclusive;
+	List	   *marked;
 	List	   *restorable;		/* The declarations that the transaction has changed or dropped. */
 	bool		has_both_lists; /* `restorable` has been read, or need not be. */
 	uint64		invalidations;
@@ -146,7 +147,7 @@ htable_rollback_may_restore(HeapTuple row)
 		(!TransactionIdIsCurrentTransactionId(inserter) || (inserter != deleter && IsSubTransaction()));
 }
 
-/* Reads the catalog's current rows, or with SnapshotAny the restorable ones.  Also appends to `exclusive`. */
+/* Reads the catalog's current rows, or with SnapshotAny the restorable ones.  Also appends to the other lists. */
 static List *
 list_indexed_tables(Snapshot snapshot)
 {
@@ -159,6 +160,7 @@ list_indexed_tables(Snapshot snapshot)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		const char *definitions;
+		const char *identity;
 		bool		is_exclusive;
 		HtableIndexedTable *table;
 		MemoryContext caller;
@@ -168,17 +170,22 @@ list_indexed_tables(Snapshot snapshot)
 		definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
 										HTABLE_INDEX_DEFINITIONS);
 		is_exclusive = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
-		if (definitions == NULL && !is_exclusive)
+		identity = snapshot == SnapshotAny ? NULL :
+			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, HTABLE_BACKUP_IDENTITY);
+		if (definitions == NULL && !is_exclusive && identity == NULL)
 			continue;
 		caller = MemoryContextSwitchTo(indexed.context);
 		table = palloc_object(HtableIndexedTable);
 		*table = (HtableIndexedTable) {
-			form->ftrelid, form->ftserver, named_hbase_table(tuple), definitions != NULL ? pstrdup(definitions) : NULL
+			form->ftrelid, form->ftserver, named_hbase_table(tuple), definitions != NULL ? pstrdup(definitions) : NULL,
+			identity != NULL ? pstrdup(identity) : NULL
 		};
 		if (definitions != NULL)
 			tables = lappend(tables, table);
 		if (is_exclusive)
 			indexed.exclusive = lappend(indexed.exclusive, table);
+		if (identity != NULL)
+			indexed.marked = lappend(indexed.marked, table);
 		MemoryContextSwitchTo(caller);
 	}
 	systable_endscan(scan);
@@ -199,13 +206,20 @@ htable_indexed_tables(void)
 		CacheRegisterSyscacheCallback(FOREIGNTABLEREL, invalidate_indexed_tables, (Datum) 0);
 	}
 	MemoryContextReset(indexed.context);
-	indexed.exclusive = NIL;
+	indexed.exclusive = indexed.marked = NIL;
 	indexed.tables = list_indexed_tables(NULL);
 	indexed.restorable = NIL;
 	/* A transaction without an ID has dropped nothing, and its first DROP invalidates both lists. */
 	indexed.has_both_lists = !TransactionIdIsValid(GetTopTransactionIdIfAny());
 	indexed.listed_at = before;
 	return indexed.tables;
+}
+
+const List *
+htable_marked_tables(void)
+{
+	(void) htable_indexed_tables();
+	return indexed.marked;
 }
 
 /* Reads the catalog's deleted rows, since a hook would miss a DROP that precedes the library's loading. */

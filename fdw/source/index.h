@@ -131,7 +131,6 @@ typedef struct HtableIndexEntry
 } HtableIndexEntry;
 
 extern char *htable_index_table_name(const char *table_name, const HtableIndexDefinition *definition);
-extern bool htable_is_index_table_name(const char *name);
 
 /* Returns the distinct HtableColumns that a definition names, or NIL if one is missing. */
 extern List *htable_indexed_columns(const HtableMapping *table, const HtableIndexDefinition *definition);

@@ -15,8 +15,6 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-#define INDEX_TABLE_INFIX	".index_"
-
 static const HtableColumnOptions part_options = {.column = ":key",.encoding = HTABLE_ENCODING_POSTGRES};
 
 /* ---- names ---- */
@@ -24,16 +22,7 @@ static const HtableColumnOptions part_options = {.column = ":key",.encoding = HT
 char *
 htable_index_table_name(const char *table_name, const HtableIndexDefinition *definition)
 {
-	return psprintf("%s" INDEX_TABLE_INFIX "%s", table_name, definition->id);
-}
-
-bool
-htable_is_index_table_name(const char *name)
-{
-	const char *suffix = strrchr(name, '.');
-
-	return suffix != NULL && strncmp(suffix, INDEX_TABLE_INFIX, strlen(INDEX_TABLE_INFIX)) == 0 &&
-		htable_is_index_id(suffix + strlen(INDEX_TABLE_INFIX));
+	return psprintf("%s" HTABLE_INDEX_TABLE_INFIX "%s", table_name, definition->id);
 }
 
 List *

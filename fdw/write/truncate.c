@@ -6,6 +6,7 @@
  * rolled back, so it has to be allowed.
  */
 #include "modify.h"
+#include "fdw/redo/backup_log.h"
 
 #include "miscadmin.h"
 #include "utils/rel.h"
@@ -45,6 +46,9 @@ tables_of(List *rels)
 		rc_bytes	name = htable_mapping_name(options->table_name);
 
 		check_truncatable(rel, options);
+		if (options->backup_identity != NULL)
+			htable_raise_if_fenced((const char *) name.data,
+								   htable_why_identity_is_fenced(options->backup_identity, RelationGetRelid(rel), false));
 		names = list_append_unique(names, makeString((char *) name.data));
 	}
 	return names;
@@ -86,7 +90,9 @@ htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 	}
 	foreach(lc, names)
 	{
+		htable_backup_log_truncation(serverid, strVal(lfirst(lc)), HTABLE_EVENT_ATTEMPT);
 		htable_table_change(connection, strVal(lfirst(lc)), &htable_truncation, NULL);
+		htable_backup_log_truncation(serverid, strVal(lfirst(lc)), HTABLE_EVENT_TRUNCATE);
 		htable_table_unlock(strVal(lfirst(lc)));
 		htable_sizes_forget(connection, strVal(lfirst(lc)));
 		if (htable_write_observer != NULL)

@@ -1,12 +1,15 @@
 /*
  * snapshots.c
- *		Creates and deletes snapshots through the master.
+ *		Creates, finds, clones and deletes snapshots through the master.
  *
  * From HBase 2.6 on, a procedure takes the snapshot.  Older masters are polled for completion by the snapshot's name.
  * Releases before 2.3 ignore the ttl field, except 2.2.7, which reads it as the maximum size of a region's files.
  * Upstream: MasterRpcServices.snapshot, SnapshotManager.
  */
+#include <string.h>
+
 #include "admin.h"
+#include "regionclient/cluster/client.h"
 #include "regionclient/wire/field.h"
 #include "regionclient/wire/tablename.h"
 
@@ -71,4 +74,52 @@ rc_admin_drop_snapshot(rc_admin *admin, const char *name, rc_error *err)
 	request.snapshot = &snapshot;
 	rc_admin_begin(admin, ADMIN_CHANGE);
 	return rc_admin_unanswered(admin, rc_admin_ask(admin, &q, err));
+}
+
+/* Without a table in the request, the master looks only for the directory of a complete snapshot. */
+rc_status
+rc_admin_find_snapshot(rc_admin *admin, const char *name, rc_error *err)
+{
+	Htable__Wire__SnapshotDescription snapshot = HTABLE__WIRE__SNAPSHOT_DESCRIPTION__INIT;
+	Htable__Wire__SnapshotRequest request = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
+	rc_question q = {.method = "IsSnapshotDone",.param = &request.base};
+	uint64_t	done = 0;
+	rc_status	status;
+
+	snapshot.name = (char *) name;
+	request.snapshot = &snapshot;
+	rc_admin_begin(admin, ADMIN_STATE);
+	if ((status = rc_admin_ask(admin, &q, err)) == RC_OK)
+		status = read_response_field(admin, IS_SNAPSHOT_DONE_FIELD, &done, err);
+	if (status == RC_OK ? done == 0 : status == RC_SERVER_FINAL && strstr(err->java_class, "UnknownSnapshot") != NULL)
+		status = rc_error_set(err, RC_SNAPSHOT_MISSING, "HBase has no such snapshot");
+	return rc_admin_unanswered(admin, status);
+}
+
+/* The same request would overwrite a disabled table, so the table's state is asked first. */
+rc_status
+rc_admin_clone_snapshot(rc_admin *admin, rc_bytes table, const char *name, rc_stage *stage, rc_error *err)
+{
+	Htable__Wire__SnapshotDescription snapshot = HTABLE__WIRE__SNAPSHOT_DESCRIPTION__INIT;
+	Htable__Wire__RestoreSnapshotRequest request = HTABLE__WIRE__RESTORE_SNAPSHOT_REQUEST__INIT;
+	rc_question q = {.method = "RestoreSnapshot",.param = &request.base};
+	rc_status	status;
+
+	rc_admin_begin(admin, ADMIN_STATE);
+	if (admin->phase == ADMIN_STATE)
+	{
+		*stage = admin->stage = RC_STAGE_UNTOUCHED;
+		if ((status = rc_admin_ask_state(admin, table, ADMIN_IDLE, err)) != RC_TABLE_MISSING)
+			return status == RC_OK ? rc_error_set(err, RC_TABLE_EXISTS, "the table exists") : status;
+		rc_admin_go_on(admin, ADMIN_CHANGE);
+	}
+	snapshot.name = (char *) name;
+	snapshot.has_table = request.has_restore_acl = request.restore_acl = true;
+	snapshot.table = rc_binary_data(table);
+	request.snapshot = &snapshot;
+	RC_SET_NONCE(request, admin);
+	status = rc_admin_run(admin, &q, err);
+	*stage = admin->stage;
+	rc_client_forget_table(admin->client, table);
+	return status == RC_TABLE_ENABLED ? rc_error_set(err, RC_TABLE_EXISTS, "the table exists") : status;
 }

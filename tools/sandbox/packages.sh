@@ -38,6 +38,7 @@ packages_missing_to_test() {
     command -v javac >/dev/null || echo default-jdk-headless
     command -v mvn >/dev/null || echo maven
     perl -MDBD::Pg -e 1 2>/dev/null || echo libdbd-pg-perl
+    command -v pgbackrest >/dev/null || echo pgbackrest
     compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || echo libfaketime
 }
 

@@ -1,0 +1,449 @@
+/*
+ * backup_members.c
+ *		Decides which tables are in the backup, and gives their foreign tables identities, or takes them away.
+ *
+ * All foreign tables of a backed-up HBase table have an identity, also those that only read.  No statement can set one
+ * that fits, and whenever a table gets one, a gap stands for the changes that were not logged before.
+ */
+#include "backup.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+PG_FUNCTION_INFO_V1(htable_backup_take_over);
+PG_FUNCTION_INFO_V1(htable_backup_end);
+
+/*
+ * The foreign tables that may belong into a backup, and all others with the same HBase names.  They are sorted by these
+ * names.  Snapshots, files and the copies of concurrent moves are left out.
+ */
+#define CANDIDATES_QUERY \
+	"SELECT oid FROM (SELECT c.oid, name, bool_or(ftoptions::text ~ '(local_definition|" HTABLE_BACKUP_IDENTITY \
+	"|exclusive)=' OR srvoptions::text ~ 'exclusive=') OVER (PARTITION BY name) AS is_candidate " \
+	"FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid JOIN pg_foreign_server s ON s.oid = ftserver, " \
+	"regexp_replace(coalesce((SELECT option_value FROM pg_options_to_table(ftoptions) " \
+	"WHERE option_name = 'table_name'), relname), '^default:', '') name " \
+	"WHERE relpersistence <> 't' AND relnamespace <> $1 AND NOT EXISTS " \
+	"(SELECT FROM pg_options_to_table(srvoptions) WHERE option_name = 'storage')) t " \
+	"WHERE is_candidate ORDER BY name COLLATE \"C\", oid"
+
+/* PostgreSQL locks no schema by such a tag.  Unlike an advisory lock of a session, it is released by an error. */
+static LOCKTAG
+backup_lock_tag(void)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, NamespaceRelationId, InvalidOid, 1);
+	return tag;
+}
+
+void
+htable_backup_lock(bool for_session)
+{
+	LOCKTAG		tag = backup_lock_tag();
+
+	(void) LockAcquire(&tag, ExclusiveLock, for_session, false);
+	AcceptInvalidationMessages();
+}
+
+void
+htable_backup_unlock(void)
+{
+	LOCKTAG		tag = backup_lock_tag();
+
+	(void) LockRelease(&tag, ExclusiveLock, true);
+}
+
+/* ---- identities ---- */
+
+List *
+htable_backup_marked_relations(void)
+{
+	List	   *all = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_marked_tables())
+		all = lappend_oid(all, ((HtableIndexedTable *) lfirst(lc))->relid);
+	foreach(lc, all)
+	{
+		if (!htable_has_relation(lfirst_oid(lc)) || get_rel_persistence(lfirst_oid(lc)) == RELPERSISTENCE_TEMP)
+			all = foreach_delete_current(all, lc);
+	}
+	list_sort(all, list_oid_cmp);
+	return all;
+}
+
+const char *
+htable_backup_identity_of(Oid relid)
+{
+	return htable_has_relation(relid) ? htable_migrate_get_option(relid, 0, HTABLE_BACKUP_IDENTITY) : NULL;
+}
+
+bool
+htable_backup_is_own(Oid relid)
+{
+	return htable_why_identity_is_fenced(htable_backup_identity_of(relid), relid, false) == NULL;
+}
+
+void
+htable_backup_set_identity(Oid relid, const HtableBackupIdentity *identity)
+{
+	LockRelationOid(relid, ShareUpdateExclusiveLock);
+	if (htable_has_relation(relid))
+		htable_migrate_set_option(relid, 0, HTABLE_BACKUP_IDENTITY,
+								  identity != NULL ? htable_identity_write(*identity) : NULL);
+}
+
+/* The identity keeps the cluster and the name, which a restore needs. */
+void
+htable_backup_fence(Oid relid)
+{
+	HtableBackupIdentity identity = htable_identity_read(htable_backup_identity_of(relid));
+
+	identity.relation = InvalidOid;
+	htable_backup_set_identity(relid, &identity);
+}
+
+static void
+give_own_identity(Oid relid, int32 epoch)
+{
+	HtableBackupIdentity identity = htable_identity_make(relid, epoch,
+														 htable_backup_cluster_of(GetForeignServerIdByRelId(relid)),
+														 htable_hbase_table_of(relid));
+
+	htable_backup_set_identity(relid, &identity);
+}
+
+/* ---- the tables of a backup ---- */
+
+/* An exclusive table that this database cannot write is written by another one, unless it has only been closed. */
+static bool
+needs_backup(Oid relid)
+{
+	const HtableTableOptions *options = htable_table_options(relid);
+
+	return options->can->has_servers && get_rel_persistence(relid) != RELPERSISTENCE_TEMP &&
+		(options->local_definition != NULL ||
+		 (options->exclusive && (options->backup_identity != NULL || htable_is_writable(relid))));
+}
+
+static int
+compare_tables(const ListCell *a, const ListCell *b)
+{
+	const HtableBackupTable *x = lfirst(a);
+	const HtableBackupTable *y = lfirst(b);
+	int			cmp = strcmp(x->name, y->name);
+
+	return cmp != 0 ? cmp : (x->cluster > y->cluster) - (x->cluster < y->cluster);
+}
+
+static int
+compare_table_cells(const void *a, const void *b)
+{
+	return compare_tables(a, b);
+}
+
+HtableBackupTable *
+htable_backup_table_named(const List *tables, uint64 cluster, const char *name)
+{
+	const ListCell *found = tables == NIL ? NULL :
+		bsearch(&(ListCell) {.ptr_value = &(HtableBackupTable) {name, cluster}}, tables->elements, tables->length,
+				sizeof(ListCell), compare_table_cells);
+
+	return found != NULL ? lfirst(found) : NULL;
+}
+
+/* Returns the foreign table's HBase table among the last ones, which have its name, or NULL. */
+static HtableBackupTable *
+find_table_of(const List *tables, const char *name, Oid serverid)
+{
+	for (int i = list_length(tables) - 1; i >= 0; i--)
+	{
+		HtableBackupTable *table = list_nth(tables, i);
+
+		if (strcmp(table->name, name) != 0)
+			break;
+		if (table->serverid == serverid || htable_compare_servers(table->serverid, serverid) == HTABLE_SAME_ADDRESS ||
+			(htable_backup_cluster_of(serverid) != 0 &&
+			 htable_backup_cluster_of(serverid) == htable_backup_cluster_of(table->serverid)))
+			return table;
+	}
+	return NULL;
+}
+
+/* Adds the foreign table to its HBase table.  That is returned if the foreign table is a reason to include it. */
+static HtableBackupTable *
+add_foreign_table(List **tables, Oid relid, bool for_restore)
+{
+	const char *name = htable_hbase_table_of(relid);
+	const char *stored = htable_backup_identity_of(relid);
+	HtableBackupIdentity identity = htable_identity_read(stored);
+	HtableBackupTable *table = find_table_of(*tables, name, GetForeignServerIdByRelId(relid));
+	bool		is_reason = needs_backup(relid);
+
+	if (table == NULL)
+	{
+		*tables = lappend(*tables, table = palloc0_object(HtableBackupTable));
+		table->name = name;
+	}
+	table->relids = is_reason ? lcons_oid(relid, table->relids) : lappend_oid(table->relids, relid);
+	table->serverid = GetForeignServerIdByRelId(linitial_oid(table->relids));
+	if (for_restore && stored != NULL && htable_identity_names(identity, name))
+	{
+		table->is_marked = true;
+		table->cluster = table->cluster != 0 ? table->cluster : identity.cluster;
+	}
+	return is_reason || (for_restore && stored != NULL) ? table : NULL;
+}
+
+List *
+htable_backup_tables(bool for_restore)
+{
+	List	   *candidates = NIL;
+	List	   *tables = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_query_oids(PG_CATALOG_NAMESPACE, CANDIDATES_QUERY))
+	{
+		HtableBackupTable *table;
+
+		LockRelationOid(lfirst_oid(lc), AccessShareLock);
+		table = htable_has_relation(lfirst_oid(lc)) ? add_foreign_table(&candidates, lfirst_oid(lc), for_restore) : NULL;
+		UnlockRelationOid(lfirst_oid(lc), AccessShareLock);
+		if (table != NULL)
+			tables = list_append_unique_ptr(tables, table);
+	}
+	foreach(lc, tables)
+	{
+		HtableBackupTable *table = lfirst(lc);
+
+		if (table->cluster == 0)
+			table->cluster = htable_backup_cluster_of(table->serverid);
+	}
+	list_sort(tables, compare_tables);
+	return tables;
+}
+
+/* ---- the database ---- */
+
+const char *
+htable_why_database_is_fenced(bool if_promoted)
+{
+	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, &(const char *) {NULL});
+	const char *identity = base != NULL ? htable_identity_of_events(htable_backup_events(base, NULL)) : NULL;
+	const char *reason = identity != NULL ?
+		htable_why_identity_is_fenced(identity, RelationGetRelid(base), if_promoted) : NULL;
+	ListCell   *lc;
+
+	if (base != NULL)
+		table_close(base, AccessShareLock);
+	foreach(lc, reason == NULL ? htable_backup_marked_relations() : NIL)
+	{
+		if ((identity = htable_backup_identity_of(lfirst_oid(lc))) != NULL &&
+			(reason = htable_why_identity_is_fenced(identity, lfirst_oid(lc), if_promoted)) != NULL)
+			return psprintf("Foreign table \"%s\" is fenced. %s", get_rel_name(lfirst_oid(lc)), reason);
+	}
+	return reason;
+}
+
+Relation
+htable_backup_open_if_original(int32 *epoch)
+{
+	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, RowExclusiveLock, &(const char *) {NULL});
+	const char *identity = base != NULL ? htable_identity_of_events(htable_backup_events(base, NULL)) : NULL;
+
+	*epoch = htable_identity_read(identity).epoch;
+	if (identity != NULL && htable_why_identity_is_fenced(identity, RelationGetRelid(base), false) == NULL)
+		return base;
+	if (base != NULL)
+		table_close(base, RowExclusiveLock);
+	return NULL;
+}
+
+int32
+htable_backup_last_epoch(Relation base)
+{
+	const List *events = htable_backup_events(base, NULL);
+	int32		epoch = events != NIL ? ((HtableBackupEvent *) llast(events))->position.epoch : 0;
+	ListCell   *lc;
+
+	/* Any role can declare a table with an identity, and must not be able to use up the numbers. */
+	foreach(lc, htable_backup_marked_relations())
+	{
+		if (htable_backup_is_own(lfirst_oid(lc)))
+			epoch = Max(epoch, htable_identity_read(htable_backup_identity_of(lfirst_oid(lc))).epoch);
+	}
+	return epoch;
+}
+
+HtableBackupEvent
+htable_backup_own_event(Relation base, HtableEventKind kind, int32 epoch)
+{
+	return (HtableBackupEvent) {
+		kind, {epoch, GetXLogInsertRecPtr()},
+		.identity = htable_identity_write(htable_identity_make(RelationGetRelid(base), epoch, 0, ""))
+	};
+}
+
+int32
+htable_backup_begin_epoch(void)
+{
+	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	HtableBackupEvent gap = htable_backup_own_event(base, HTABLE_EVENT_GAP, htable_backup_last_epoch(base) + 1);
+
+	gap.gap = "this database has taken over the tables of another";
+	htable_event_insert(base, &gap, false);
+	table_close(base, NoLock);
+	return gap.position.epoch;
+}
+
+/* Leaves the schema of an ordinary role alone. */
+void
+htable_backup_drop_tables(void)
+{
+	Oid			schema = get_namespace_oid(HTABLE_BACKUP_SCHEMA, true);
+
+	if (htable_query(schema, "SELECT 1 FROM pg_namespace n JOIN pg_roles r ON r.oid = nspowner "
+					 "WHERE n.oid = $1 AND rolsuper") == NIL)
+		return;
+	htable_query(InvalidOid, "SET LOCAL client_min_messages = warning; DROP SCHEMA " HTABLE_BACKUP_SCHEMA " CASCADE");
+}
+
+void
+htable_backup_check_caller(const char *function)
+{
+	if (!superuser())
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("must be superuser to call %s", function)));
+	htable_ddl_check_writable(function);
+	htable_refuse_if_read_only(function);
+}
+
+/* SQL function htable_backup_take_over(): lifts the fence, so that this database uses the original's tables. */
+Datum
+htable_backup_take_over(PG_FUNCTION_ARGS)
+{
+	int32		epoch;
+	ListCell   *lc;
+
+	htable_backup_check_caller("htable_backup_take_over()");
+	htable_backup_lock(false);
+	if (htable_why_database_is_fenced(false) == NULL)
+	{
+		ereport(NOTICE, (errmsg("this database is not fenced, so there is nothing to take over")));
+		PG_RETURN_VOID();
+	}
+	(void) htable_backup_create_tables(get_func_namespace(fcinfo->flinfo->fn_oid));
+	epoch = htable_backup_begin_epoch();
+	foreach(lc, htable_backup_marked_relations())
+	{
+		if (htable_is_copy_of_move(lfirst_oid(lc)))
+			htable_backup_set_identity(lfirst_oid(lc), NULL);
+		else
+			give_own_identity(lfirst_oid(lc), epoch);
+	}
+	ereport(WARNING,
+			(errmsg("HBase tables cannot be restored to a time between now and the next backup"),
+			 errhint("Decide on the entries of htable_incomplete_commits, and run CALL htable_backup().")));
+	PG_RETURN_VOID();
+}
+
+/* SQL function htable_backup_end(): ends the logging and the fence.  Earlier copies still need the snapshots. */
+Datum
+htable_backup_end(PG_FUNCTION_ARGS)
+{
+	Relation	base;
+	ListCell   *lc;
+
+	htable_backup_check_caller("htable_backup_end()");
+	htable_backup_lock(false);
+	htable_raise_if_fenced(NULL, htable_why_database_is_fenced(false));
+	foreach(lc, htable_backup_marked_relations())
+		htable_backup_set_identity(lfirst_oid(lc), NULL);
+	if ((base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, &(const char *) {NULL})) != NULL)
+	{
+		foreach(lc, htable_backup_events(base, SnapshotSelf))
+		{
+			const HtableBackupEvent *event = lfirst(lc);
+
+			if (event->kind == HTABLE_EVENT_SNAPSHOT)
+				ereport(NOTICE,
+						(errmsg("snapshot \"%s\" of server \"%s\" stays until you drop it", event->snapshot,
+								event->server_name)));
+		}
+		table_close(base, AccessShareLock);
+	}
+	htable_backup_drop_tables();
+	PG_RETURN_VOID();
+}
+
+/* ---- DDL ---- */
+
+/* Gives an identity to a foreign table that has none, if its HBase table is fenced, backed up, or should be. */
+static void
+mark_declared_table(Oid relid)
+{
+	Oid			serverid = GetForeignServerIdByRelId(relid);
+	const char *name = htable_hbase_table_of(relid);
+	HtableBackupIdentity identity;
+	Relation	base;
+	int32		epoch;
+
+	if (htable_why_table_is_fenced(serverid, name) != NULL)
+	{
+		identity = htable_identity_make(InvalidOid, 0, 0, name);
+		htable_backup_set_identity(relid, &identity);
+	}
+	else if (get_rel_persistence(relid) != RELPERSISTENCE_TEMP && htable_backup_has_table(serverid, name, &identity))
+	{
+		identity.relation = relid;
+		htable_backup_set_identity(relid, &identity);
+	}
+	else if (needs_backup(relid) && (base = htable_backup_open_if_original(&epoch)) != NULL)
+	{
+		table_close(base, NoLock);
+		give_own_identity(relid, epoch);
+		htable_backup_log_gap(serverid, name, "its foreign table has been declared after the last backup", false);
+	}
+}
+
+/* A new table can only be a copy, whatever identity it is given.  The owner of any other may have repointed it. */
+static void
+check_identity_after_ddl(Oid relid, bool is_new)
+{
+	if (htable_backup_is_own(relid) && is_new)
+		htable_backup_fence(relid);
+	else if (htable_backup_is_own(relid) &&
+			 !htable_identity_names(htable_identity_read(htable_backup_identity_of(relid)),
+									htable_hbase_table_of(relid)))
+		htable_backup_set_identity(relid, NULL);
+	if (htable_backup_identity_of(relid) == NULL && htable_mapping_try(relid) != NULL &&
+		htable_table_options(relid)->can->has_servers)
+		mark_declared_table(relid);
+}
+
+void
+htable_backup_after_ddl(const Node *stmt)
+{
+	ListCell   *lc;
+
+	if (IsBinaryUpgrade ||
+		!(IsA(stmt, CreateForeignTableStmt) || IsA(stmt, ImportForeignSchemaStmt) || IsA(stmt, RenameStmt) ||
+		  (IsA(stmt, AlterTableStmt) && htable_statement_sets_any_option((const AlterTableStmt *) stmt))) ||
+		(htable_marked_tables() == NIL && !OidIsValid(get_namespace_oid(HTABLE_BACKUP_SCHEMA, true))))
+		return;
+	foreach(lc, htable_query_oids(RelationRelationId, "SELECT DISTINCT objid FROM pg_event_trigger_ddl_commands() "
+								  "WHERE classid = $1"))
+	{
+		if (htable_has_relation(lfirst_oid(lc)))
+			check_identity_after_ddl(lfirst_oid(lc), IsA(stmt, CreateForeignTableStmt));
+	}
+}

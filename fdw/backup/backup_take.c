@@ -1,0 +1,588 @@
+/*
+ * backup_take.c
+ *		htable_backup, the snapshots that end a move, and the removal of old backups.
+ *
+ * Each snapshot is recorded before it is taken, whatever becomes of the transaction.  So a later backup can drop those
+ * of a backup or move that has failed.
+ */
+#include "backup.h"
+#include "fdw/journal/journal.h"
+
+#include "access/heapam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "catalog/pg_namespace.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "storage/fd.h"
+#include "storage/lmgr.h"
+#include "utils/fmgrprotos.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+PG_FUNCTION_INFO_V1(htable_backup);
+
+#define PROCEDURE_NAME	"htable_backup()"
+
+/* The previous backup must stay usable while the newest is being exported. */
+#define KEPT_BACKUPS		2
+
+/* A snapshot fails if a region splits or moves meanwhile, or if that of a canceled backup is still running. */
+#define SNAPSHOT_ATTEMPTS	5
+#define SNAPSHOT_PAUSE_MS	2000
+
+/* The part of a table's name that its snapshots have.  A snapshot is a directory, whose name has 255 bytes at most. */
+#define MAX_NAME_IN_SNAPSHOT	150
+
+/* Moves share this lock from their snapshots until they commit, and a backup takes it to list its tables. */
+static void
+lock_moves(LOCKMODE mode)
+{
+	LockDatabaseObject(NamespaceRelationId, InvalidOid, 2, mode);
+}
+
+/* ---- snapshots ---- */
+
+static char *
+name_of_backup(const char *kind)
+{
+	pg_time_t	seconds;
+	int64		now = htable_instant_now();
+	char		time[32];
+
+	seconds = now / 1000;
+	pg_strftime(time, sizeof(time), "%Y%m%dT%H%M%S", pg_gmtime(&seconds));
+	return psprintf("%s_%s.%03d", kind, time, (int) (now % 1000));
+}
+
+static rc_status
+has_snapshot_ttl(rc_admin *admin, rc_bytes unused, void *answer, rc_error *err)
+{
+	return rc_admin_can(admin, RC_CAN_SNAPSHOT_TTL, answer, err);
+}
+
+/* The name has a random part, so a snapshot that exists is that of an earlier attempt. */
+static void
+take_snapshot(Relation base, const HtableBackupEvent *start, HtableConnection *connection, uint64 cluster,
+			  const char *table_name)
+{
+	char	   *name = psprintf("%s-%08x-%.*s", start->backup, (uint32) htable_random_number(), MAX_NAME_IN_SNAPSHOT,
+								table_name);
+	HtableBackupEvent event = {
+		HTABLE_EVENT_SNAPSHOT, start->position,.cluster = cluster,.backup = start->backup,
+		.server_name = htable_session_server_name(connection),.table_name = table_name,.snapshot = name
+	};
+	bool		has_ttl;
+	rc_error	err;
+
+	for (char *each = name; *each != '\0'; each++)
+		*each = *each == ':' || IS_HIGHBIT_SET(*each) ? '_' : *each;
+	if (htable_master_ask(connection, has_snapshot_ttl, NULL, 0, &has_ttl, &err) != RC_OK)
+		htable_raise(connection, table_name, &err);
+	htable_event_insert(base, &event, true);
+	for (int attempt = 1;; attempt++)
+	{
+		rc_status	status = htable_request_snapshot(connection, table_name, name, has_ttl ? RC_SNAPSHOT_FOREVER : 0,
+													 &err);
+
+		if (status == RC_OK || (status == RC_SNAPSHOT_EXISTS && htable_snapshot_exists(connection, name)))
+			return;
+		if (attempt == SNAPSHOT_ATTEMPTS || (status != RC_SERVER_FINAL && status != RC_SERVER_IO))
+			htable_raise_snapshot_failure(connection, table_name, name, &err);
+		htable_host_pause(htable_session_host(connection), htable_session_now(connection) + SNAPSHOT_PAUSE_MS);
+	}
+}
+
+static void
+describe_table(void *relid)
+{
+	errcontext("backing up foreign table \"%s\"", get_rel_name(*(Oid *) relid));
+}
+
+/* Takes the snapshots of a table and its valid indexes.  A restore builds an index whose HBase table is missing. */
+static void
+back_up_table(Relation base, const HtableBackupEvent *start, const HtableBackupTable *table)
+{
+	Oid			first = linitial_oid(table->relids);
+	ErrorContextCallback context = {error_context_stack, describe_table, &first};
+	HtableConnection *connection;
+	List	   *names = list_make1((char *) table->name);
+	ListCell   *relid;
+	ListCell   *lc;
+
+	error_context_stack = &context;
+	connection = htable_backup_connect(table->serverid);
+	(void) htable_master_describe_if_allowed(connection, table->name);
+	foreach(relid, table->relids)
+	{
+		foreach(lc, htable_built_indexes(htable_load_index_definitions(lfirst_oid(relid))))
+		{
+			char	   *name = htable_index_table_name(table->name, lfirst(lc));
+
+			if (!((HtableIndexDefinition *) lfirst(lc))->is_invalid && !htable_list_has_name(names, name) &&
+				htable_index_table_creator(connection, name) != NULL)
+				names = lappend(names, name);
+		}
+	}
+	htable_journal_before_write(table->serverid, GetUserId(), table->name);
+	htable_redo_before_write(table->name, (rc_bytes) {0});
+	foreach(lc, names)
+		take_snapshot(base, start, connection, table->cluster, lfirst(lc));
+	error_context_stack = context.previous;
+}
+
+static void
+end_backup(Relation base, const HtableBackupEvent *start)
+{
+	htable_event_insert(base, &(HtableBackupEvent) {HTABLE_EVENT_END, start->position,.backup = start->backup}, false);
+}
+
+/* ---- moves ---- */
+
+/* Returns the newest backup that has begun, or NULL. */
+static const HtableBackup *
+newest_backup(const HtableBackupSurvey *survey)
+{
+	for (int i = list_length(survey->backups) - 1; i >= 0; i--)
+	{
+		if (((HtableBackup *) list_nth(survey->backups, i))->start->kind == HTABLE_EVENT_BACKUP)
+			return list_nth(survey->backups, i);
+	}
+	return NULL;
+}
+
+static HtableBackupIdentity
+identity_for(Oid relid, int32 epoch)
+{
+	const char *name = htable_hbase_table_of(relid);
+
+	return htable_identity_make(relid, epoch,
+								htable_cluster_of(htable_backup_connect(GetForeignServerIdByRelId(relid)), name)->id,
+								name);
+}
+
+static bool
+has_identity(Oid relid, HtableBackupIdentity wanted)
+{
+	HtableBackupIdentity present = htable_identity_read(htable_backup_identity_of(relid));
+
+	return htable_backup_is_own(relid) && present.epoch == wanted.epoch && present.timeline == wanted.timeline &&
+		present.cluster == wanted.cluster && present.name_hash == wanted.name_hash;
+}
+
+/* The move is the only writer of its table.  Its snapshots live as long as those of the newest backup would. */
+bool
+htable_backup_add_moved_table(Oid relid)
+{
+	HtableBackupIdentity identity;
+	HtableBackupEvent start;
+	const HtableBackup *last;
+	Relation	base;
+	int32		epoch;
+
+	lock_moves(ShareLock);
+	if ((base = htable_backup_open_if_original(&epoch)) == NULL)
+		return false;
+	last = newest_backup(htable_backup_group_events(htable_backup_events(base, NULL)));
+	identity = identity_for(relid, epoch);
+	htable_backup_set_identity(relid, &identity);
+	start = (HtableBackupEvent) {
+		HTABLE_EVENT_MOVE, {epoch, GetXLogInsertRecPtr()},.backup = psprintf("%s_%u", name_of_backup("move"), relid)
+	};
+	if (last != NULL && last->start->expires_at != 0 && !TIMESTAMP_NOT_FINITE(last->start->expires_at))
+		start.expires_at = GetCurrentTimestamp() + (last->start->expires_at - last->start->logged_at);
+	htable_event_insert(base, &start, true);
+	back_up_table(base, &start, &(HtableBackupTable) {
+		htable_hbase_table_of(relid), identity.cluster, GetForeignServerIdByRelId(relid), list_make1_oid(relid)
+	});
+	end_backup(base, &start);
+	table_close(base, NoLock);
+	return true;
+}
+
+/* Backups leave the copy out, so its snapshot must be newer than all of them. */
+bool
+htable_backup_covers_move(Oid copy)
+{
+	HtableBackupIdentity identity;
+	bool		is_covered = false;
+	Relation	base;
+	int32		epoch;
+	ListCell   *lc;
+
+	lock_moves(ShareLock);
+	if ((base = htable_backup_open_if_original(&epoch)) == NULL)
+		return true;
+	identity = htable_identity_make(copy, epoch, htable_cluster_of_server(GetForeignServerIdByRelId(copy)).id,
+									htable_hbase_table_of(copy));
+	foreach(lc, htable_backup_group_events(htable_backup_events(base, SnapshotSelf))->backups)
+	{
+		const HtableBackup *backup = lfirst(lc);
+
+		if (backup->start->kind == HTABLE_EVENT_BACKUP)
+			is_covered = false;
+		else if (backup->end != NULL)
+			is_covered |= htable_backup_snapshot_of(backup, identity.cluster, htable_hbase_table_of(copy)) != NULL;
+	}
+	table_close(base, NoLock);
+	return is_covered && has_identity(copy, identity);
+}
+
+bool
+htable_backup_after_switch(Oid relid)
+{
+	int32		epoch;
+	Relation	base = htable_backup_open_if_original(&epoch);
+	HtableBackupIdentity identity;
+
+	if (base == NULL)
+		return false;
+	identity = identity_for(relid, epoch);
+	htable_backup_set_identity(relid, &identity);
+	table_close(base, NoLock);
+	return true;
+}
+
+/* ---- the beginning of a backup ---- */
+
+static void
+pg_attribute_noreturn()
+refuse_backup(const char *reason, const char *hint)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("cannot back up the HBase tables"),
+			 errdetail_internal("%s", reason), errhint("%s", hint)));
+}
+
+/* Returns the inode of the file from which a process has loaded this extension's library, or 0. */
+static unsigned long
+library_of_process(const char *pid)
+{
+	FILE	   *maps = AllocateFile(psprintf("/proc/%s/maps", pid), "r");
+	unsigned long inode = 0;
+	char		line[MAXPGPATH * 2];
+
+	while (maps != NULL && inode == 0 && fgets(line, sizeof(line), maps) != NULL)
+	{
+		if (strstr(line, "/htable_fdw" DLSUFFIX) != NULL && sscanf(line, "%*s %*s %*s %*s %lu", &inode) != 1)
+			inode = 0;
+	}
+	if (maps != NULL)
+		FreeFile(maps);
+	return inode;
+}
+
+/* Releases before 1.10 ignore the identities, and log nothing.  Nothing but its file shows a session's release. */
+static void
+refuse_older_sessions(void)
+{
+	unsigned long own = library_of_process("self");
+	ListCell   *lc;
+
+	foreach(lc, htable_query(MyDatabaseId, "SELECT pid FROM pg_stat_activity WHERE datid = $1"))
+	{
+		unsigned long other = library_of_process(lfirst(lc));
+
+		if (other != 0 && other != own)
+			refuse_backup(psprintf("Process %s has loaded another build of htable_fdw, which may not log its changes.",
+								   (char *) lfirst(lc)), "End that session, or restart PostgreSQL.");
+	}
+}
+
+/* An inherited COMMIT that is finished after the snapshot would be in neither it nor its log. */
+static void
+refuse_inherited_commits(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_redo_unsent(&(int64) {0}))
+	{
+		const HtableRedoHead *head = &((HtableRedoEntry *) lfirst(lc))->head;
+
+		if (htable_redo_obstacle(head) == NULL && htable_redo_is_inherited(head))
+			refuse_backup(psprintf("Incomplete commit %lld is older than this copy of the data directory.",
+								   (long long) head->id), "Call htable_commit_finish() or htable_commit_forget() for it.");
+	}
+}
+
+/* Returns whether it has given any of the table's foreign tables a new identity. */
+static bool
+mark_table(HtableBackupTable *table, int32 epoch)
+{
+	bool		has_changed = false;
+	ListCell   *lc;
+
+	table->cluster = htable_cluster_of(htable_backup_connect(table->serverid), table->name)->id;
+	foreach(lc, table->relids)
+	{
+		HtableBackupIdentity identity = htable_identity_make(lfirst_oid(lc), epoch, table->cluster, table->name);
+
+		if (htable_table_was_moved_to_hbase(lfirst_oid(lc)) && !htable_table_options(lfirst_oid(lc))->exclusive)
+			refuse_backup(psprintf("Moved table \"%s\" is not exclusive.", get_rel_name(lfirst_oid(lc))),
+						  psprintf("If only this database writes it, run: ALTER FOREIGN TABLE %s OPTIONS (exclusive "
+								   "'true');", (char *) linitial(htable_query(lfirst_oid(lc), "SELECT $1::regclass"))));
+		if (has_identity(lfirst_oid(lc), identity))
+			continue;
+		htable_backup_set_identity(lfirst_oid(lc), &identity);
+		has_changed = true;
+	}
+	return has_changed;
+}
+
+/* Makes writers log exactly these tables.  One that was not logged in the same way before gets a gap. */
+static void
+mark_tables(Relation base, const List *tables, int32 epoch, bool has_backups)
+{
+	List	   *others = htable_backup_marked_relations();
+	const ListCell *lc;
+
+	foreach(lc, tables)
+	{
+		HtableBackupTable *table = lfirst(lc);
+
+		if (mark_table(table, epoch) && has_backups)
+			htable_event_insert(base, &(HtableBackupEvent) {
+				HTABLE_EVENT_GAP, {epoch, GetXLogInsertRecPtr()},.table_name = table->name,
+				.gap = "its foreign tables, its cluster or the primary server have changed"
+			}, false);
+		others = list_difference_oid(others, table->relids);
+	}
+	foreach(lc, others)
+	{
+		if (!htable_is_copy_of_move(lfirst_oid(lc)))
+			htable_backup_set_identity(lfirst_oid(lc), NULL);
+	}
+}
+
+/* Returns the time that an interval is ahead, or with `sign` -1 ago; 0 if the argument is NULL. */
+static TimestampTz
+time_of_argument(FunctionCallInfo fcinfo, int n, const char *name, int sign)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	TimestampTz then = PG_ARGISNULL(n) ? 0 :
+		DatumGetTimestampTz(DirectFunctionCall2(timestamptz_pl_interval, TimestampTzGetDatum(now), PG_GETARG_DATUM(n)));
+
+	if (then != 0 && (then < now || TIMESTAMP_NOT_FINITE(then)))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must not be negative or infinite", name)));
+	return then != 0 ? now + sign * (then - now) : 0;
+}
+
+/* Completes `start`, and returns the tables. */
+static List *
+begin_backup(HtableBackupEvent *start, Oid extension_schema)
+{
+	HtableBackupEvent own;
+	List	   *tables;
+	Relation	base;
+	Relation	log;
+	int32		epoch;
+
+	htable_raise_if_fenced(NULL, htable_why_database_is_fenced(false));
+	if (htable_backup_marked_relations() == NIL)
+		refuse_older_sessions();
+	refuse_inherited_commits();
+	lock_moves(ExclusiveLock);
+	tables = htable_backup_tables(false);
+	if (htable_backup_create_tables(extension_schema))
+		ereport(NOTICE,
+				(errmsg("only superusers can read the new schema \"" HTABLE_BACKUP_SCHEMA "\", and so dump this database"),
+				 errhint("For another role's pg_dump, grant USAGE on the schema and SELECT on its tables. That shows the "
+						 "role all changed rows.")));
+	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	log = htable_backup_open(HTABLE_BACKUP_LOG, RowExclusiveLock);
+	mark_tables(base, tables, epoch = htable_backup_last_epoch(base), htable_backup_events(base, NULL) != NIL);
+	own = htable_backup_own_event(base, HTABLE_EVENT_BACKUP, epoch);
+	start->position = own.position;
+	start->identity = own.identity;
+	start->backup = name_of_backup("backup");
+	htable_event_insert(base, start, false);
+	htable_log_insert(log, &(HtableLogRecord) {start->position,.actions = htable_text_bytes("")});
+	table_close(log, NoLock);
+	table_close(base, NoLock);
+	return tables;
+}
+
+/*
+ * DDL waits for this step, and may have dropped or repointed the foreign tables before it.  The second wait is for the
+ * COMMITs that also write shared tables, and therefore send their rows before they commit.
+ */
+static void
+back_up_table_in_use(const HtableBackupEvent *start, HtableBackupTable *table)
+{
+	Relation	base;
+	ListCell   *lc;
+
+	foreach(lc, table->relids)
+	{
+		LockRelationOid(lfirst_oid(lc), AccessShareLock);
+		if (!htable_backup_is_own(lfirst_oid(lc)) || strcmp(htable_hbase_table_of(lfirst_oid(lc)), table->name) != 0)
+			table->relids = foreach_delete_current(table->relids, lc);
+	}
+	if (table->relids == NIL)
+		return;
+	htable_wait_for_table_lockers(table->name);
+	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	back_up_table(base, start, table);
+	table_close(base, NoLock);
+	htable_wait_for_table_lockers(table->name);
+}
+
+/* ---- old backups ---- */
+
+typedef struct Trimming
+{
+	Relation	log;
+	HtableLogPosition horizon;
+} Trimming;
+
+static void
+delete_if_old(const HtableLogRecord *record, void *arg)
+{
+	const Trimming *trimming = arg;
+
+	if (htable_position_compare(record->position, trimming->horizon) < 0)
+		simple_heap_delete(trimming->log, unconstify(ItemPointerData *, &record->tid));
+}
+
+static void
+delete_event(Relation base, const HtableBackupEvent *event)
+{
+	simple_heap_delete(base, unconstify(ItemPointerData *, &event->tid));
+}
+
+/* If the snapshot's foreign server has been renamed, another one with its cluster serves. */
+static bool
+drop_snapshot(void *arg)
+{
+	const HtableBackupEvent *event = arg;
+	Oid			serverid = get_foreign_server_oid(event->server_name, true);
+	HtableConnection *connection;
+	rc_status	status;
+	rc_error	err;
+	ListCell   *lc;
+
+	foreach(lc, OidIsValid(serverid) ? NIL : htable_backup_marked_relations())
+	{
+		if (htable_identity_read(htable_backup_identity_of(lfirst_oid(lc))).cluster == event->cluster)
+			serverid = GetForeignServerIdByRelId(lfirst_oid(lc));
+	}
+	connection = htable_backup_connect(OidIsValid(serverid) ? serverid :
+									   get_foreign_server_oid(event->server_name, false));
+	status = htable_request_snapshot(connection, NULL, event->snapshot, 0, &err);
+	if (status != RC_OK && status != RC_SNAPSHOT_MISSING)
+		htable_raise_snapshot_failure(connection, NULL, event->snapshot, &err);
+	return true;
+}
+
+/* A failure is only a warning, since the new backup is complete.  The next one tries again. */
+static void
+drop_backup(Relation base, const HtableBackup *backup)
+{
+	ListCell   *lc;
+
+	foreach(lc, backup->snapshots)
+	{
+		ErrorData  *error = htable_attempt(drop_snapshot, lfirst(lc), true);
+
+		if (error == NULL)
+			continue;
+		if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+			ReThrowError(error);
+		ereport(WARNING,
+				(errmsg("could not drop snapshot \"%s\"", ((HtableBackupEvent *) lfirst(lc))->snapshot),
+				 errdetail_internal("%s", htable_redo_error_text(error))));
+		return;
+	}
+	foreach(lc, backup->snapshots)
+		delete_event(base, lfirst(lc));
+	delete_event(base, backup->start);
+	if (backup->end != NULL)
+		delete_event(base, backup->end);
+}
+
+/*
+ * Drops the backups and moves that have expired or failed.  Returns the position from which the others need the log.
+ * A move that has begun after the newest backup may still be running.
+ */
+static HtableLogPosition
+drop_old_backups(Relation base, const List *backups, TimestampTz keeps_log_since)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	HtableLogPosition horizon = {0};
+	int			newer = 0;
+
+	for (int i = list_length(backups) - 1; i >= 0; i--)
+	{
+		const HtableBackup *backup = list_nth(backups, i);
+		const HtableBackupEvent *start = backup->start;
+
+		if ((newer > 0 && backup->end == NULL) ||
+			(newer >= KEPT_BACKUPS && start->expires_at != 0 && start->expires_at <= now))
+			drop_backup(base, backup);
+		else if (htable_backup_is_complete(backup) &&
+				 (newer++ < KEPT_BACKUPS || start->keeps_log_until > now ||
+				  (keeps_log_since != 0 && start->logged_at > keeps_log_since)))
+			horizon = start->position;
+	}
+	return horizon;
+}
+
+static void
+remove_old_history(TimestampTz keeps_log_since)
+{
+	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	Trimming	trimming = {htable_backup_open(HTABLE_BACKUP_LOG, RowExclusiveLock)};
+	Snapshot	snapshot = RegisterSnapshot(GetLatestSnapshot());
+	const HtableBackupSurvey *survey = htable_backup_group_events(htable_backup_events(base, snapshot));
+	ListCell   *lc;
+
+	trimming.horizon = drop_old_backups(base, survey->backups, keeps_log_since);
+	foreach(lc, survey->changes)
+	{
+		if (htable_position_compare(((HtableBackupEvent *) lfirst(lc))->position, trimming.horizon) < 0)
+			delete_event(base, lfirst(lc));
+	}
+	htable_log_scan(trimming.log, snapshot, false, delete_if_old, &trimming);
+	UnregisterSnapshot(snapshot);
+	table_close(trimming.log, NoLock);
+	table_close(base, NoLock);
+}
+
+/* SQL procedure htable_backup(ttl, keep_log). */
+Datum
+htable_backup(PG_FUNCTION_ARGS)
+{
+	HtableBackupEvent start = {
+		HTABLE_EVENT_BACKUP,.expires_at = time_of_argument(fcinfo, 0, "ttl", 1),
+		.keeps_log_until = time_of_argument(fcinfo, 1, "keep_log", 1)
+	};
+	const List *tables;
+	Relation	base;
+	ListCell   *lc;
+
+	htable_ddl_check_writable(PROCEDURE_NAME);
+	htable_refuse_if_read_only(PROCEDURE_NAME);
+	htable_procedure_begin(fcinfo, PROCEDURE_NAME);
+	htable_backup_lock(true);
+	tables = begin_backup(&start, get_func_namespace(fcinfo->flinfo->fn_oid));
+	htable_procedure_commit();
+	htable_progress_begin("taking snapshots");
+	foreach(lc, tables)
+	{
+		back_up_table_in_use(&start, lfirst(lc));
+		htable_procedure_commit();
+	}
+	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	end_backup(base, &start);
+	table_close(base, NoLock);
+	ForceSyncCommit();
+	htable_procedure_commit();
+	htable_progress_begin("removing old backups");
+	remove_old_history(time_of_argument(fcinfo, 1, "keep_log", -1));
+	htable_procedure_commit();
+	htable_backup_unlock();
+	SPI_finish();
+	PG_RETURN_VOID();
+}

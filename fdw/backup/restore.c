@@ -1,0 +1,557 @@
+/*
+ * restore.c
+ *		htable_restore: gives a database its own HBase tables, as of its own last COMMIT.
+ *
+ * All checks precede the first clone.  One transaction then repoints the foreign tables and drops the backup's tables,
+ * so a restore that fails or is killed leaves the database as it was, and can be repeated.
+ */
+#include "backup.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
+#include "executor/spi.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+PG_FUNCTION_INFO_V1(htable_restore);
+
+#define PROCEDURE_NAME	"htable_restore()"
+
+typedef struct Restore
+{
+	const char *name_space;		/* In UTF-8; NULL keeps the tables' names. */
+	const char *backup_name;	/* NULL means the newest. */
+	bool		allows_gaps;
+	bool		forces;
+	uint32		salt;			/* Turns the IDs of the original's indexes into new ones. */
+	List	   *tables;			/* HtableBackupTables */
+	Snapshot	snapshot;
+} Restore;
+
+/* ---- checks ---- */
+
+static bool
+has_own_identity(const HtableBackupTable *table)
+{
+	bool		found = false;
+	ListCell   *lc;
+
+	foreach(lc, table->relids)
+		found |= htable_backup_is_own(lfirst_oid(lc));
+	return found;
+}
+
+/* This precedes all locks, so that a mistaken call does not hold up the application. */
+static void
+refuse_to_replace_live_tables(const List *tables)
+{
+	const ListCell *lc;
+
+	foreach(lc, tables)
+	{
+		const HtableBackupTable *table = lfirst(lc);
+
+		if (has_own_identity(table) &&
+			htable_family_attribute(htable_backup_connect(table->serverid), table->name, "", false) != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("this database is not known to be a copy, and HBase table \"%s\" exists",
+							htable_host_text(table->name)),
+					 errdetail("A restore would turn the database away from its present tables, and end its backups."),
+					 errhint("In a copy that is not fenced, such as a promoted standby, add force => true.")));
+	}
+}
+
+/* Returns the backup to restore, and sets *previous to the one before it, or NULL. */
+static const HtableBackup *
+choose_backup(const Restore *restore, const HtableBackupSurvey *survey, const HtableBackup **previous)
+{
+	const HtableBackup *chosen = NULL;
+	const HtableBackup *last = NULL;
+	ListCell   *lc;
+
+	foreach(lc, survey->backups)
+	{
+		const HtableBackup *backup = lfirst(lc);
+
+		if (!htable_backup_is_complete(backup))
+			continue;
+		if (restore->backup_name == NULL || strcmp(restore->backup_name, backup->start->backup) == 0)
+		{
+			*previous = last;
+			chosen = backup;
+		}
+		last = backup;
+	}
+	if (chosen == NULL)
+		ereport(ERROR,
+				(errcode(last == NULL ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE : ERRCODE_UNDEFINED_OBJECT),
+				 last == NULL ? errmsg("this database has no backup of HBase tables") :
+				 errmsg("backup \"%s\" does not exist", restore->backup_name),
+				 last == NULL ? errdetail("It is older than the first backup, or was copied without the rows of schema "
+										  HTABLE_BACKUP_SCHEMA ".") : errhint("The view htable_backups lists the backups.")));
+	return chosen;
+}
+
+static void
+refuse_doubts(const HtableBackup *backup, const HtableBackup *previous, const List *tables, const char *doubts)
+{
+	bool		lacks_snapshot = false;
+	const ListCell *lc;
+
+	foreach(lc, tables)
+		lacks_snapshot |= ((HtableBackupTable *) lfirst(lc))->source == NULL &&
+			((HtableBackupTable *) lfirst(lc))->snapshot != NULL;
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot restore backup \"%s\" exactly", backup->start->backup),
+			 errdetail_internal("%s", doubts),
+			 errhint("%s With allow_gaps => true, the call restores what it can.",
+					 !lacks_snapshot ? "Use a copy from before the gap, or from after the next backup." :
+					 previous == NULL || !previous->is_in_log ? "Import the missing snapshots." :
+					 psprintf("Import the missing snapshots, or try backup => '%s'.", previous->start->backup))));
+}
+
+static const char *
+qualifier_of(const char *name)
+{
+	return strchr(name, ':') != NULL ? strchr(name, ':') + 1 : name;
+}
+
+/* Tables that would collide in the new namespace keep their old one as a prefix, as in "new:old.orders". */
+static const char *
+choose_target(const Restore *restore, const HtableBackupTable *table)
+{
+	char	   *name = pstrdup(qualifier_of(table->name));
+	const ListCell *lc;
+
+	if (restore->name_space == NULL)
+		return table->name;
+	foreach(lc, strchr(table->name, ':') != NULL ? restore->tables : NIL)
+	{
+		const HtableBackupTable *other = lfirst(lc);
+
+		if (other != table && other->cluster == table->cluster &&
+			strcmp(qualifier_of(other->name), qualifier_of(table->name)) == 0)
+			*strchr(name = pstrdup(table->name), ':') = '.';
+	}
+	return strcmp(restore->name_space, "default") == 0 ? name : psprintf("%s:%s", restore->name_space, name);
+}
+
+/* Locks the foreign tables, and sets restore->tables and restore->snapshot, or raises the reason against a restore. */
+static void
+plan_restore(Restore *restore)
+{
+	const HtableBackup *previous = NULL;
+	const HtableBackupSurvey *survey;
+	const HtableBackup *backup;
+	const char *doubts;
+	Relation	base;
+	ListCell   *lc;
+
+	if (!restore->forces)
+		refuse_to_replace_live_tables(htable_backup_tables(true));
+	if (!OidIsValid(get_namespace_oid(HTABLE_BACKUP_SCHEMA, true)))
+		(void) choose_backup(restore, &(HtableBackupSurvey) {0}, &previous);
+	foreach(lc, htable_backup_marked_relations())
+		LockRelationOid(lfirst_oid(lc), AccessExclusiveLock);
+	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	restore->snapshot = RegisterSnapshot(GetLatestSnapshot());
+	survey = htable_backup_survey(base, restore->snapshot);
+	table_close(base, NoLock);
+	restore->tables = survey->tables;
+	backup = choose_backup(restore, survey, &previous);
+	if ((doubts = htable_backup_plan(survey, backup)) != NULL && !restore->allows_gaps)
+		refuse_doubts(backup, previous, restore->tables, doubts);
+	foreach(lc, restore->tables)
+	{
+		HtableBackupTable *table = lfirst(lc);
+
+		table->number = foreach_current_index(lc);
+		if (table->source == NULL)
+			continue;
+		htable_ddl_check_not_system(table->target = choose_target(restore, table));
+		htable_restore_check_name_is_free(htable_backup_connect(table->serverid), table->target);
+	}
+}
+
+static bool
+keeps_name(const HtableBackupTable *table)
+{
+	return table->source != NULL && strcmp(table->name, table->target) == 0;
+}
+
+/* After a crash, the application must not find an unfinished clone under its table's name.  Was any not fenced yet? */
+static bool
+fence_lost_tables(const List *tables)
+{
+	bool		has_fenced = false;
+	const ListCell *table;
+	ListCell   *lc;
+
+	foreach(table, tables)
+	{
+		foreach(lc, keeps_name(lfirst(table)) ? ((HtableBackupTable *) lfirst(table))->relids : NIL)
+		{
+			if (!htable_backup_is_own(lfirst_oid(lc)))
+				continue;
+			htable_backup_fence(lfirst_oid(lc));
+			has_fenced = true;
+		}
+	}
+	return has_fenced;
+}
+
+/* ---- tables and indexes ---- */
+
+static void
+clone_snapshot(const HtableBackupTable *table, const char *snapshot, const char *name)
+{
+	HtableConnection *connection = htable_backup_connect(table->serverid);
+
+	htable_restore_clone(connection, snapshot, name);
+	if (table->is_truncated)
+		htable_master_change(connection, name, &htable_truncation, NULL);
+}
+
+/* Returns the snapshot of an index that has all its entries, or NULL. */
+static const char *
+snapshot_of_index(const HtableBackupTable *table, const HtableMapping *original, const HtableIndexDefinition *index)
+{
+	const char *snapshot = table->doubt != NULL || index->is_invalid ||
+		htable_make_own_index(original, index, &(const char *) {NULL}) == NULL ? NULL :
+		htable_backup_snapshot_of(table->source, table->cluster, htable_index_table_name(table->name, index));
+
+	return snapshot != NULL && htable_snapshot_exists(htable_backup_connect(table->serverid), snapshot) ? snapshot : NULL;
+}
+
+static bool
+has_index_with_id(const List *definitions, const char *id)
+{
+	bool		found = false;
+	const ListCell *lc;
+
+	foreach(lc, definitions)
+		found |= strcmp(((HtableIndexDefinition *) lfirst(lc))->id, id) == 0;
+	return found;
+}
+
+/*
+ * Points a foreign table to the clone, and clones its indexes.  These get new IDs, which depend on the table's name.  A
+ * read-only foreign table may have the same definitions as the writable one, and gets the same IDs.
+ */
+static void
+repoint_foreign_table(const Restore *restore, HtableBackupTable *table, Oid relid)
+{
+	List	   *definitions = htable_load_index_definitions(relid);
+	const HtableMapping *original = htable_built_indexes(definitions) != NIL ? htable_mapping_make(relid) : NULL;
+	ListCell   *lc;
+
+	htable_migrate_set_option(relid, 0, "table_name",
+							  pg_any_to_server(table->target, (int) strlen(table->target), PG_UTF8));
+	foreach(lc, htable_built_indexes(definitions))
+	{
+		HtableIndexDefinition *index = lfirst(lc);
+		const char *snapshot = snapshot_of_index(table, original, index);
+
+		index->id = htable_index_id(htable_mapping_make(relid), index,
+									(uint32) (strtou64(index->id, NULL, 16) >> 32) ^ restore->salt);
+		if (snapshot == NULL || (table->cloned_indexes != NIL && table->indexed_relid != relid))
+			continue;
+		clone_snapshot(table, snapshot, htable_index_table_name(table->target, index));
+		table->indexed_relid = relid;
+		table->cloned_indexes = lappend(table->cloned_indexes, index);
+	}
+	if (definitions != NIL)
+		htable_store_index_definitions(relid, definitions);
+}
+
+static void
+clone_table(const Restore *restore, HtableBackupTable *table)
+{
+	HtableConnection *connection = htable_backup_connect(table->serverid);
+	const char *colon = strchr(table->target, ':');
+	ListCell   *lc;
+
+	if (colon != NULL && htable_master_tables(connection, pnstrdup(table->target, colon - table->target), true) == NULL)
+		htable_ddl_create_namespace(connection, pnstrdup(table->target, colon + 1 - table->target));
+	clone_snapshot(table, table->snapshot, table->target);
+	foreach(lc, table->relids)
+		repoint_foreign_table(restore, table, lfirst_oid(lc));
+}
+
+typedef struct RebuiltIndex
+{
+	Oid			relid;
+	HtableIndexDefinition index;
+} RebuiltIndex;
+
+static bool
+build_index(void *arg)
+{
+	RebuiltIndex built = *(RebuiltIndex *) arg;
+
+	htable_index_build(built.relid, &built.index, false);
+	return true;
+}
+
+/* A unique index whose doubtful rows have duplicates becomes invalid, as after CREATE INDEX CONCURRENTLY. */
+static void
+rebuild_index(const HtableBackupTable *table, Oid relid, HtableIndexDefinition *index)
+{
+	ErrorData  *error = index->is_invalid ? NULL : htable_attempt(build_index, &(RebuiltIndex) {relid, *index}, true);
+
+	if (error != NULL && (error->sqlerrcode != ERRCODE_UNIQUE_VIOLATION || table->doubt == NULL))
+		ReThrowError(error);
+	if (error != NULL)
+		ereport(WARNING,
+				(errmsg("index \"%s\" is invalid, since the restored rows have duplicates", index->name),
+				 errdetail_internal("%s", htable_redo_error_text(error)),
+				 errhint("Correct the rows, and run REINDEX.")));
+	if (error != NULL || index->is_invalid)
+		htable_index_create_invalid(relid, index);
+}
+
+/* Builds the indexes that were not cloned.  Without its HBase table, an index of a read-only table is merely unused. */
+static void
+rebuild_indexes(const HtableBackupTable *table)
+{
+	ListCell   *relid;
+	ListCell   *lc;
+
+	foreach(relid, table->source != NULL ? table->relids : NIL)
+	{
+		foreach(lc, htable_built_indexes(htable_load_index_definitions(lfirst_oid(relid))))
+		{
+			HtableIndexDefinition *index = lfirst(lc);
+
+			if (has_index_with_id(table->cloned_indexes, index->id))
+				continue;
+			if (htable_is_writable(lfirst_oid(relid)))
+				rebuild_index(table, lfirst_oid(relid), index);
+			else
+				ereport(WARNING,
+						(errmsg("index \"%s\" of read-only foreign table \"%s\" is not restored", index->name,
+								get_rel_name(lfirst_oid(relid))),
+						 errhint("Make the table updatable, and run REINDEX.")));
+		}
+	}
+}
+
+static bool
+restore_tables(void *arg)
+{
+	const Restore *restore = arg;
+	ListCell   *lc;
+
+	htable_progress_begin("cloning snapshots");
+	htable_restore_drop_clones();
+	foreach(lc, restore->tables)
+	{
+		if (((HtableBackupTable *) lfirst(lc))->source != NULL)
+			clone_table(restore, lfirst(lc));
+	}
+	htable_restore_replay(restore->tables, restore->snapshot);
+	htable_progress_begin("building indexes");
+	foreach(lc, restore->tables)
+		rebuild_indexes(lfirst(lc));
+	return true;
+}
+
+static bool
+drop_clones(void *unused)
+{
+	htable_restore_drop_clones();
+	return true;
+}
+
+/* A table that exists after all is that of a concurrent restore into the same namespace. */
+static void
+restore_tables_or_clean_up(Restore *restore)
+{
+	ErrorData  *error = htable_attempt(restore_tables, restore, true);
+	const ErrorData *failure;
+
+	if (error == NULL)
+		return;
+	if (error->sqlerrcode == ERRCODE_DUPLICATE_TABLE)
+		htable_restore_end_clone();
+	if ((failure = htable_attempt(drop_clones, NULL, true)) != NULL)
+		ereport(WARNING,
+				(errmsg("could not drop the HBase tables that the restore has created"),
+				 errdetail_internal("%s", htable_redo_error_text(failure)),
+				 errhint("The next call of htable_restore in this database drops them.")));
+	ReThrowError(error);
+}
+
+/* ---- the rest of the database ---- */
+
+/* A table that is not restored stays with the original, and so stays fenced, unless this is the original. */
+static void
+remove_identities(const List *tables, bool is_copy)
+{
+	const ListCell *table;
+	ListCell   *lc;
+
+	foreach(table, tables)
+	{
+		foreach(lc, ((HtableBackupTable *) lfirst(table))->relids)
+		{
+			LockRelationOid(lfirst_oid(lc), AccessExclusiveLock);
+			if (((HtableBackupTable *) lfirst(table))->source == NULL && is_copy)
+				htable_backup_fence(lfirst_oid(lc));
+			else
+				htable_backup_set_identity(lfirst_oid(lc), NULL);
+		}
+	}
+	foreach(lc, htable_backup_marked_relations())
+	{
+		if (htable_is_copy_of_move(lfirst_oid(lc)))
+			htable_backup_set_identity(lfirst_oid(lc), NULL);
+	}
+}
+
+static bool
+is_restored(const List *tables, const char *name, bool under_its_name)
+{
+	bool		found = false;
+	const ListCell *lc;
+
+	foreach(lc, tables)
+	{
+		const HtableBackupTable *table = lfirst(lc);
+
+		found |= strcmp(table->name, name) == 0 && (under_its_name ? keeps_name(table) : table->source != NULL);
+	}
+	return found;
+}
+
+/* The log has the unsent COMMITs too, and they name the original's tables.  No failure undoes this. */
+static void
+forget_unsent_commits(const List *tables, bool of_lost_tables)
+{
+	ListCell   *entry;
+	ListCell   *lc;
+
+	foreach(entry, htable_redo_unsent(&(int64) {0}))
+	{
+		bool		is_replayed = true;
+
+		foreach(lc, htable_redo_tables_of(lfirst(entry)))
+			is_replayed &= is_restored(tables, ((HtableRedoTarget *) lfirst(lc))->table_name, of_lost_tables);
+		if (is_replayed)
+			(void) htable_redo_forget(((HtableRedoEntry *) lfirst(entry))->head.id);
+	}
+}
+
+static void
+warn_of_doubtful_tables(const List *tables, bool is_copy)
+{
+	const ListCell *lc;
+
+	foreach(lc, tables)
+	{
+		const HtableBackupTable *table = lfirst(lc);
+		const char *name = get_rel_name(linitial_oid(table->relids));
+
+		if (table->doubt != NULL)
+			ereport(WARNING,
+					(table->source != NULL ? errmsg("the rows of foreign table \"%s\" may be wrong", name) :
+					 errmsg("foreign table \"%s\" is not restored", name),
+					 errdetail_internal("%s", table->doubt),
+					 table->source != NULL ? errhint("Check its rows, and validate its foreign keys.") :
+					 is_copy ? errhint("It stays fenced until you drop it, or call htable_backup_take_over().") : 0));
+	}
+}
+
+static void
+warn_of_shared_state(const List *tables, Oid extension_schema)
+{
+	List	   *shared = htable_query_oids(PG_CATALOG_NAMESPACE, "SELECT oid FROM pg_class WHERE relkind = 'f' "
+										   "AND relpersistence <> 't' AND relnamespace <> $1 ORDER BY 1");
+	StringInfo	names = makeStringInfo();
+	const ListCell *lc;
+
+	foreach(lc, tables)
+		shared = list_difference_oid(shared, ((HtableBackupTable *) lfirst(lc))->relids);
+	foreach(lc, shared)
+	{
+		if (htable_has_relation(lfirst_oid(lc)) && htable_mapping_try(lfirst_oid(lc)) != NULL &&
+			htable_is_writable(lfirst_oid(lc)))
+			appendStringInfo(names, ", %s", get_rel_name(lfirst_oid(lc)));
+	}
+	if (names->len > 0)
+		ereport(WARNING,
+				(errmsg("foreign tables that are not exclusive still write the original's HBase tables"),
+				 errdetail("They are: %s.", names->data + 2),
+				 errhint("In a copy for tests, give them the option updatable 'false'.")));
+	if (htable_query(InvalidOid, psprintf("SELECT 1 FROM %s.htable_mirrors() LIMIT 1",
+										  quote_identifier(get_namespace_name(extension_schema)))) != NIL)
+		ereport(WARNING,
+				(errmsg("mirrors do not follow the restored tables"), errhint("End them, and create them again.")));
+}
+
+static Restore
+parse_arguments(FunctionCallInfo fcinfo)
+{
+	Restore		restore = {.salt = (uint32) htable_random_number() | 1};
+
+	if (PG_ARGISNULL(2) || PG_ARGISNULL(3))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+						errmsg("\"%s\" must not be NULL", PG_ARGISNULL(2) ? "allow_gaps" : "force")));
+	if (!PG_ARGISNULL(0))
+		restore.name_space = htable_ddl_namespace_name(text_to_cstring(PG_GETARG_TEXT_PP(0)));
+	if (!PG_ARGISNULL(1))
+		restore.backup_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
+	restore.allows_gaps = PG_GETARG_BOOL(2);
+	restore.forces = PG_GETARG_BOOL(3);
+	return restore;
+}
+
+/* SQL procedure htable_restore(namespace, backup, allow_gaps, force). */
+Datum
+htable_restore(PG_FUNCTION_ARGS)
+{
+	Restore		restore = parse_arguments(fcinfo);
+	bool		is_copy;
+	int			level;
+
+	htable_backup_check_caller(PROCEDURE_NAME);
+	htable_procedure_begin(fcinfo, PROCEDURE_NAME);
+	htable_backup_lock(true);
+	is_copy = restore.forces || htable_why_database_is_fenced(false) != NULL;
+	for (plan_restore(&restore); fence_lost_tables(restore.tables); plan_restore(&restore))
+	{
+		UnregisterSnapshot(restore.snapshot);
+		htable_procedure_commit();
+	}
+	level = htable_use_neutral_settings();
+	htable_waive_budget();
+	PushActiveSnapshot(GetLatestSnapshot());
+	/* These two steps lift the fence for this transaction, which may create tables under the original's names. */
+	remove_identities(restore.tables, is_copy);
+	(void) htable_backup_begin_epoch();
+	forget_unsent_commits(restore.tables, true);
+	restore_tables_or_clean_up(&restore);
+	UnregisterSnapshot(restore.snapshot);
+	warn_of_doubtful_tables(restore.tables, is_copy);
+	warn_of_shared_state(restore.tables, get_func_namespace(fcinfo->flinfo->fn_oid));
+	htable_backup_drop_tables();
+	forget_unsent_commits(restore.tables, false);
+	PopActiveSnapshot();
+	AtEOXact_GUC(false, level);
+	ForceSyncCommit();
+	htable_procedure_commit();
+	htable_backup_unlock();
+	SPI_finish();
+	ereport(NOTICE, (errmsg("this database has its own HBase tables now, and no backup of them"),
+					 errhint("To protect them, run CALL htable_backup().")));
+	PG_RETURN_VOID();
+}

@@ -1,0 +1,136 @@
+/*
+ * restore_clones.c
+ *		Creates the HBase tables of a restore, and tells those that a failed restore has left from all others.
+ *
+ * An event that survives any failure precedes each clone, and the clone then gets the event's time as an attribute.
+ * HBase cannot set that at once, so a table without it counts as a leftover only while its event is the last one.
+ */
+#include "backup.h"
+
+#include "access/table.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
+/* An attribute of the clone's first column family. */
+#define RESTORE_ATTRIBUTE	"htable_fdw.restore"
+
+/* Returns the event's time. */
+static TimestampTz
+record_clone(const char *server_name, const char *name)
+{
+	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	HtableBackupEvent event = htable_backup_own_event(base, HTABLE_EVENT_CLONE, htable_backup_last_epoch(base));
+
+	event.server_name = server_name;
+	event.table_name = name;
+	htable_event_insert(base, &event, true);
+	table_close(base, NoLock);
+	return event.logged_at;
+}
+
+void
+htable_restore_end_clone(void)
+{
+	(void) record_clone(NULL, NULL);
+}
+
+void
+htable_restore_clone(HtableConnection *connection, const char *snapshot, const char *name)
+{
+	TimestampTz time = record_clone(htable_session_server_name(connection), name);
+	rc_attribute attributes[] = {
+		{htable_text_bytes(RESTORE_ATTRIBUTE), htable_text_bytes(psprintf(INT64_FORMAT, time))},
+		{htable_text_bytes(HTABLE_INDEX_ATTRIBUTE), htable_text_bytes(htable_index_creator_of_database(MyDatabaseId))}
+	};
+	rc_family_spec family = {.attributes = attributes,.nattributes = htable_is_index_table_name(name) ? 2 : 1};
+
+	htable_ddl_clone_snapshot(connection, name, snapshot);
+	family.name = htable_fetch_families(connection, name)->families[0].name;
+	htable_ddl_change_family(connection, name, RC_FAMILY_ALTER, &family);
+	htable_restore_end_clone();
+}
+
+/* Returns the clones that this database has begun, as HtableBackupEvents in their order. */
+static List *
+own_clones(void)
+{
+	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock);
+	List	   *clones = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_backup_events(base, NULL))
+	{
+		HtableBackupEvent *event = lfirst(lc);
+
+		if (event->kind == HTABLE_EVENT_CLONE &&
+			htable_why_identity_is_fenced(event->identity, RelationGetRelid(base), false) == NULL)
+			clones = lappend(clones, event);
+	}
+	table_close(base, NoLock);
+	return clones;
+}
+
+/* A snapshot of a table that was itself restored has an older attribute. */
+static bool
+is_leftover(const List *clones, const char *name, const char *attribute)
+{
+	TimestampTz time = strtoi64(attribute, NULL, 10);
+	const ListCell *lc;
+
+	foreach(lc, clones)
+	{
+		const HtableBackupEvent *event = lfirst(lc);
+
+		if (event->table_name != NULL && strcmp(event->table_name, name) == 0 &&
+			(time == event->logged_at || (time < event->logged_at && event == llast(clones))))
+			return true;
+	}
+	return false;
+}
+
+void
+htable_restore_check_name_is_free(HtableConnection *connection, const char *name)
+{
+	const char *attribute = htable_family_attribute(connection, name, RESTORE_ATTRIBUTE, false);
+
+	if (attribute != NULL && !is_leftover(own_clones(), name, attribute))
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_TABLE),
+				 errmsg("HBase table \"%s\" already exists", htable_host_text(name)),
+				 errdetail("A restore never overwrites a table."),
+				 errhint("Give a \"namespace\" that has no table of this name.")));
+}
+
+void
+htable_restore_drop_clones(void)
+{
+	const List *clones = own_clones();
+	const ListCell *lc;
+
+	foreach(lc, clones)
+	{
+		const HtableBackupEvent *event = lfirst(lc);
+		Oid			serverid = event->table_name != NULL && event->server_name != NULL ?
+			get_foreign_server_oid(event->server_name, true) : InvalidOid;
+		HtableConnection *connection;
+		const char *attribute;
+		rc_error	ignored;
+
+		if (!OidIsValid(serverid))
+			continue;
+		connection = htable_backup_connect(serverid);
+		attribute = htable_family_attribute(connection, event->table_name, RESTORE_ATTRIBUTE, false);
+		if (attribute != NULL && !is_leftover(clones, event->table_name, attribute))
+			continue;
+		/* The table of a canceled index build may have appeared after the last attempt to clean up. */
+		if (!htable_is_index_table_name(event->table_name))
+			htable_drop_unused_indexes_of(connection, event->table_name);
+		if (attribute == NULL)
+			continue;
+		/* The master may still be creating the table, and lets nobody disable it until then. */
+		(void) htable_locate_table(connection, event->table_name, NULL, &ignored);
+		htable_ddl_drop_table(connection, event->table_name, true);
+		if (event == llast(clones))
+			htable_restore_end_clone();
+	}
+}

@@ -1,0 +1,279 @@
+/*
+ * backup_fence.c
+ *		Tells a database with backups from its copies, and keeps these from the original's HBase tables.
+ *
+ * A statement checks the identity of its own foreign table, which every kind of copy carries, and which costs other
+ * tables nothing.  Changes that name only an HBase table search all identities, and then htable_backup.base, since the
+ * copy may have dropped the foreign table.
+ */
+#include "backup_log.h"
+
+#include <unistd.h>
+
+#include "access/parallel.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "common/hashfn.h"
+#include "miscadmin.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#define IDENTITY_FORMAT \
+	"1 system " UINT64_FORMAT " database %u relation %u time " INT64_FORMAT " epoch %d timeline %u cluster " \
+	UINT64_FORMAT " name %u"
+#define IDENTITY_FIELDS	8
+
+/* ---- identities ---- */
+
+static uint32
+hash_name(const char *table_name)
+{
+	return hash_bytes((const unsigned char *) table_name, (int) strlen(table_name));
+}
+
+/* The clock may have been set back since the data directory was made. */
+HtableBackupIdentity
+htable_identity_make(Oid relid, int32 epoch, uint64 cluster, const char *table_name)
+{
+	return (HtableBackupIdentity) {
+		GetSystemIdentifier(), MyDatabaseId, relid, Max(htable_instant_now(), htable_redo_inherits_before()), epoch,
+		GetWALInsertionTimeLine(), cluster, hash_name(table_name)
+	};
+}
+
+char *
+htable_identity_write(HtableBackupIdentity identity)
+{
+	return psprintf(IDENTITY_FORMAT, identity.system, identity.database, identity.relation, identity.time,
+					identity.epoch, identity.timeline, identity.cluster, identity.name_hash);
+}
+
+HtableBackupIdentity
+htable_identity_read(const char *text)
+{
+	HtableBackupIdentity identity;
+
+	if (text == NULL ||
+		sscanf(text, IDENTITY_FORMAT, &identity.system, &identity.database, &identity.relation, &identity.time,
+			   &identity.epoch, &identity.timeline, &identity.cluster, &identity.name_hash) != IDENTITY_FIELDS)
+		return (HtableBackupIdentity) {0};
+	return identity;
+}
+
+bool
+htable_identity_names(HtableBackupIdentity identity, const char *table_name)
+{
+	return identity.name_hash == hash_name(table_name);
+}
+
+/* Is this server being recovered to a time of its own, instead of following a primary? */
+static bool
+is_in_archive_recovery(void)
+{
+	bool		has_target = recoveryTarget != RECOVERY_TARGET_UNSET;
+
+	if (has_target && GetRecoveryPauseState() != RECOVERY_NOT_PAUSED)
+		return true;
+	return !htable_redo_has_streamed() && (has_target || access(STANDBY_SIGNAL_FILE, F_OK) != 0);
+}
+
+const char *
+htable_why_identity_is_fenced(const char *text, Oid relid, bool if_promoted)
+{
+	HtableBackupIdentity identity = htable_identity_read(text);
+	bool		is_standby = RecoveryInProgress();
+
+	if (!OidIsValid(identity.relation))
+		return "The foreign table was declared in a copy, or htable_restore has not restored it.";
+	if (identity.system != GetSystemIdentifier())
+		return "The database has been restored from a dump of another PostgreSQL cluster, or pg_upgrade has run.";
+	if (identity.database != MyDatabaseId)
+		return "The database has been made from a template or a dump.";
+	if (identity.relation != relid)
+		return "The table has been created anew, as pg_restore does.";
+	if (is_standby && is_in_archive_recovery())
+		return "The server is being recovered from a backup.";
+	if ((!is_standby || if_promoted) && identity.time < htable_redo_inherits_before())
+		return is_standby ? "The standby has not streamed from its primary, and so counts as a copy once it is promoted." :
+			"The data directory has been copied, moved or restored.";
+	return NULL;
+}
+
+const char *
+htable_identity_of_events(const List *events)
+{
+	for (int i = list_length(events) - 1; i >= 0; i--)
+	{
+		const HtableBackupEvent *event = list_nth(events, i);
+
+		if (event->identity != NULL && event->kind != HTABLE_EVENT_CLONE)
+			return event->identity;
+	}
+	return NULL;
+}
+
+/* ---- HBase tables ---- */
+
+uint64
+htable_backup_cluster_of(Oid serverid)
+{
+	uint64		id = htable_cluster_of_server(serverid).id;
+	HtableConnection *connection;
+	const HtableCluster *cluster;
+	rc_error	ignored;
+
+	if (id != 0 || GetForeignServerExtended(serverid, FSV_MISSING_OK) == NULL ||
+		!htable_session_can_connect(serverid, GetUserId()))
+		return id;
+	htable_session_own(connection = htable_session_acquire(serverid, GetUserId()));
+	id = (cluster = htable_try_identify_cluster(connection, NULL, &ignored)) != NULL ? cluster->id : 0;
+	htable_session_release_owned(connection);
+	return id;
+}
+
+/* Returns the marked foreign tables with this name.  They are copies, since the next catalog lookup may free them. */
+static List *
+marked_tables_named(const char *table_name)
+{
+	List	   *found = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_marked_tables())
+	{
+		HtableIndexedTable table = *(HtableIndexedTable *) lfirst(lc);
+
+		if (strcmp(table.table_name, table_name) != 0)
+			continue;
+		table.backup_identity = pstrdup(table.backup_identity);
+		found = lappend(found, memcpy(palloc_object(HtableIndexedTable), &table, sizeof(table)));
+	}
+	return found;
+}
+
+static bool
+may_be_on_cluster(Oid serverid, uint64 cluster)
+{
+	uint64		id = cluster != 0 ? htable_backup_cluster_of(serverid) : 0;
+
+	return id == 0 || id == cluster;
+}
+
+static bool
+may_be_on_server(const HtableIndexedTable *table, Oid serverid)
+{
+	return table->serverid == serverid ||
+		may_be_on_cluster(serverid, htable_identity_read(table->backup_identity).cluster);
+}
+
+/* A writer has its table lock.  So either it sees the identities of a new backup, or that backup waits for it. */
+bool
+htable_backup_has_table(Oid serverid, const char *table_name, HtableBackupIdentity *identity)
+{
+	HtableBackupIdentity best = {0};
+	ListCell   *lc;
+
+	AcceptInvalidationMessages();
+	foreach(lc, marked_tables_named(table_name))
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (best.cluster == 0 && htable_why_identity_is_fenced(table->backup_identity, table->relid, false) == NULL &&
+			may_be_on_server(table, serverid))
+			best = htable_identity_read(table->backup_identity);
+	}
+	if (identity != NULL)
+		*identity = best;
+	return OidIsValid(best.relation);
+}
+
+static const char *
+why_former_table_is_fenced(Oid serverid, const char *table_name)
+{
+	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, &(const char *) {NULL});
+	List	   *events = base != NULL ? htable_backup_events(base, SnapshotSelf) : NIL;
+	const char *identity = htable_identity_of_events(events);
+	const char *reason = identity != NULL ? htable_why_identity_is_fenced(identity, RelationGetRelid(base), false) : NULL;
+	ListCell   *lc;
+
+	if (base != NULL)
+		table_close(base, AccessShareLock);
+	foreach(lc, reason != NULL ? events : NIL)
+	{
+		const HtableBackupEvent *event = lfirst(lc);
+
+		if (event->kind == HTABLE_EVENT_SNAPSHOT && strcmp(event->table_name, table_name) == 0 &&
+			may_be_on_cluster(serverid, event->cluster))
+			return reason;
+	}
+	return NULL;
+}
+
+const char *
+htable_why_table_is_fenced(Oid serverid, const char *table_name)
+{
+	ListCell   *lc;
+
+	if (htable_is_index_table_name(table_name))
+		table_name = pnstrdup(table_name, strrchr(table_name, '.') - table_name);
+	if (htable_backup_has_table(serverid, table_name, NULL))
+		return NULL;
+	foreach(lc, marked_tables_named(table_name))
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (get_rel_persistence(table->relid) != RELPERSISTENCE_TEMP && may_be_on_server(table, serverid))
+			return psprintf("Foreign table \"%s\" is fenced. %s", get_rel_name(table->relid),
+							htable_why_identity_is_fenced(table->backup_identity, table->relid, false));
+	}
+	return why_former_table_is_fenced(serverid, table_name);
+}
+
+/* ---- errors ---- */
+
+static void
+report_fence(int elevel, const char *table_name, const char *reason)
+{
+	ereport(elevel,
+			(errcode(elevel == ERROR ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE : ERRCODE_WARNING),
+			 table_name == NULL ? errmsg("the HBase tables belong to the database of which this one is a copy") :
+			 errmsg("HBase table \"%s\" belongs to the database of which this one is a copy",
+					htable_host_text(table_name)),
+			 errdetail_internal("%s", reason),
+			 errhint("%sCALL htable_restore('namespace') gives this database its own tables. If it replaces the "
+					 "original, stop that, and run SELECT htable_backup_take_over().",
+					 RecoveryInProgress() ? "End the recovery first. " : "")));
+}
+
+void
+htable_raise_if_fenced(const char *table_name, const char *reason)
+{
+	if (reason != NULL)
+		report_fence(ERROR, table_name, reason);
+}
+
+/* A session that cannot change HBase may read the original's rows, with a warning in each statement. */
+void
+htable_fence_statement(const HtableMapping *mapping, bool writes)
+{
+	static TimestampTz warned_in = 0;
+	const char *reason;
+
+	if (likely(mapping->options->backup_identity == NULL) || IsParallelWorker() ||
+		(reason = htable_why_identity_is_fenced(mapping->options->backup_identity, mapping->relid, false)) == NULL)
+		return;
+	if (writes || !htable_is_read_only())
+		report_fence(ERROR, mapping->table_name, reason);
+	if (warned_in != GetCurrentStatementStartTimestamp())
+		report_fence(WARNING, mapping->table_name, psprintf("%s The statement reads the original's present rows.",
+															reason));
+	warned_in = GetCurrentStatementStartTimestamp();
+}
+
+void
+htable_fence_change(Oid serverid, const char *table_name)
+{
+	htable_raise_if_fenced(table_name, htable_why_table_is_fenced(serverid, table_name));
+}

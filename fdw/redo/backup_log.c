@@ -1,0 +1,171 @@
+/*
+ * backup_log.c
+ *		Logs the changes of the tables in a backup: as actions that a restore repeats, or as gaps that it refuses.
+ *
+ * A gap is "open" until the next backup begins, and further changes of its table then need no event.
+ */
+#include "backup_log.h"
+
+#include "access/table.h"
+#include "access/xlog.h"
+#include "commands/trigger.h"
+#include "replication/logicalworker.h"
+
+PG_FUNCTION_INFO_V1(htable_guard_backup_table);
+
+/* Returns NULL if htable_backup_end has dropped the table while this session waited for it. */
+static Relation
+open_for_table(HtableBackupRelation which, Oid serverid, const char *table_name)
+{
+	Relation	table = htable_backup_try_open(which, RowExclusiveLock, &(const char *) {NULL});
+
+	return table != NULL || !htable_backup_has_table(serverid, table_name, NULL) ? table :
+		htable_backup_open(which, RowExclusiveLock);
+}
+
+/*
+ * Returns false if a gap is open that covers this one.  Otherwise gives it a position after the newest backup, which in
+ * a copy may have that of another server.
+ */
+static bool
+place_gap(Relation base, HtableBackupEvent *gap)
+{
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw backup events",
+																	   ALLOCSET_DEFAULT_SIZES));
+	bool		is_open = false;
+	ListCell   *lc;
+
+	gap->position.lsn = GetXLogInsertRecPtr();
+	foreach(lc, htable_backup_events(base, NULL))
+	{
+		const HtableBackupEvent *event = lfirst(lc);
+
+		if (event->kind <= HTABLE_EVENT_MOVE)
+			is_open = false;
+		else if (event->kind == HTABLE_EVENT_GAP)
+			is_open |= event->table_name == NULL ||
+				(gap->table_name != NULL && strcmp(event->table_name, gap->table_name) == 0 &&
+				 (event->cluster == 0 || event->cluster == gap->cluster));
+		if (htable_position_compare(event->position, gap->position) > 0)
+			gap->position = event->position;
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+	return !is_open;
+}
+
+/* Closes `base`, which may be NULL. */
+static void
+log_gap(Relation base, HtableBackupEvent gap, bool is_immediate)
+{
+	if (base != NULL && place_gap(base, &gap))
+	{
+		gap.kind = HTABLE_EVENT_ATTEMPT;
+		if (is_immediate)
+			htable_event_insert(base, &gap, true);
+		gap.kind = HTABLE_EVENT_GAP;
+		htable_event_insert(base, &gap, false);
+		ereport(WARNING,
+				(gap.table_name == NULL ?
+				 errmsg("HBase tables cannot be restored to a time between now and the next backup") :
+				 errmsg("HBase table \"%s\" cannot be restored to a time between now and the next backup",
+						htable_host_text(gap.table_name)),
+				 errdetail("The log has a gap, since %s.", gap.gap),
+				 errhint("Run CALL htable_backup() soon, with the arguments of your schedule.")));
+	}
+	if (base != NULL)
+		table_close(base, NoLock);
+}
+
+/* An event of a table whose cluster is in doubt concerns the tables of that name on all clusters. */
+static HtableBackupEvent
+event_of_table(Oid serverid, const char *table_name, HtableBackupIdentity identity, const char *what)
+{
+	return (HtableBackupEvent) {
+		.position = {identity.epoch, GetXLogInsertRecPtr()},.table_name = table_name,.gap = what,
+		.cluster = htable_backup_cluster_of(serverid) == identity.cluster ? identity.cluster : 0
+	};
+}
+
+void
+htable_backup_log_gap(Oid serverid, const char *table_name, const char *what, bool is_immediate)
+{
+	HtableBackupIdentity identity;
+
+	if (htable_backup_has_table(serverid, table_name, &identity))
+		log_gap(open_for_table(HTABLE_BACKUP_BASE, serverid, table_name),
+				event_of_table(serverid, table_name, identity, what), is_immediate);
+}
+
+/* After a failover, HBase may have rows of transactions that this server lacks, and later changes build on them. */
+static void
+log_gap_after_failover(Oid serverid, const char *table_name, HtableBackupIdentity identity)
+{
+	if (identity.timeline != GetWALInsertionTimeLine())
+		log_gap(open_for_table(HTABLE_BACKUP_BASE, serverid, table_name), (HtableBackupEvent) {
+			.position.epoch = identity.epoch,.gap = "a standby was promoted, which may have lost transactions"
+		}, false);
+}
+
+void
+htable_backup_log_truncation(Oid serverid, const char *table_name, HtableEventKind kind)
+{
+	HtableBackupIdentity identity;
+	HtableBackupEvent event;
+	Relation	base;
+
+	if (!htable_backup_has_table(serverid, table_name, &identity) ||
+		(base = open_for_table(HTABLE_BACKUP_BASE, serverid, table_name)) == NULL)
+		return;
+	event = event_of_table(serverid, table_name, identity,
+						   kind == HTABLE_EVENT_ATTEMPT ? "a TRUNCATE has failed or was rolled back" : NULL);
+	event.kind = event.cluster != 0 || kind == HTABLE_EVENT_ATTEMPT ? kind : HTABLE_EVENT_GAP;
+	if (event.kind == HTABLE_EVENT_GAP)
+		event.gap = "it was truncated on another cluster";
+	htable_event_insert(base, &event, kind == HTABLE_EVENT_ATTEMPT);
+	table_close(base, NoLock);
+}
+
+/* COMMIT holds its row locks, so the position in the WAL orders the changes of each row. */
+void
+htable_backup_log_actions(HtableConnection *connection, HtableLogRecord record)
+{
+	Oid			serverid = htable_session_server(connection);
+	HtableBackupIdentity identity;
+	Relation	log;
+
+	if (!htable_backup_has_table(serverid, record.table_name, &identity))
+		return;
+	log_gap_after_failover(serverid, record.table_name, identity);
+	record.cluster = htable_cluster_of(connection, record.table_name)->id;
+	if (record.cluster != identity.cluster)
+		htable_backup_log_gap(serverid, record.table_name, "it was written on another cluster", false);
+	if ((log = open_for_table(HTABLE_BACKUP_LOG, serverid, record.table_name)) == NULL)
+		return;
+	record.position = (HtableLogPosition) {identity.epoch, GetXLogInsertRecPtr()};
+	htable_log_insert(log, &record);
+	table_close(log, NoLock);
+}
+
+/*
+ * The function of both tables' triggers.  A subscriber would copy the rows once, and then miss all later ones, so it
+ * gets none.  A statement that deletes or changes rows leaves a gap.
+ */
+Datum
+htable_guard_backup_table(PG_FUNCTION_ARGS)
+{
+	const TriggerData *trigger = (const TriggerData *) fcinfo->context;
+	Relation	base;
+
+	if (!CALLED_AS_TRIGGER(fcinfo))
+		ereport(ERROR,
+				(errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
+				 errmsg("%s can only be called by a trigger", "htable_guard_backup_table()")));
+	if (TRIGGER_FIRED_FOR_ROW(trigger->tg_event))
+		return PointerGetDatum(IsLogicalWorker() ? NULL : trigger->tg_trigtuple);
+	base = htable_backup_try_open(HTABLE_BACKUP_BASE, RowExclusiveLock, &(const char *) {NULL});
+	if (base != NULL && RelationGetNamespace(base) == RelationGetNamespace(trigger->tg_relation))
+		log_gap(base, (HtableBackupEvent) {.gap = "a statement has changed the tables of " HTABLE_BACKUP_SCHEMA}, false);
+	else if (base != NULL)
+		table_close(base, RowExclusiveLock);
+	return PointerGetDatum(NULL);
+}

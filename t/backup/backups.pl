@@ -1,0 +1,94 @@
+# backups.pl - a copy of a database gets its own tables, with the rows of its time, and the original keeps its own.
+#
+# This is the test of backups that also runs with Kerberos, on the cluster and on older releases of HBase.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableBackup qw(faults said);
+use HTableTest;
+use HTableUtils qw(outcome state_of);
+use Test::More;
+
+my $t = HTableTest->begin('backups');
+my $app = HTableBackup->new($t);
+my $pg = $app->{pg};
+$app->move('item', 'id int PRIMARY KEY, code text UNIQUE, n int',
+	q{INSERT INTO item@ SELECT g, 'c' || g, 0 FROM generate_series(1, 100) g});
+$t->htool(join "\t", 'grant', 'alice', $app->name('item'), '-', '-', 'R') if $ENV{HTABLE_KEYTABS};
+
+like(said($pg->db, 'CALL htable_restore()'), qr/^55000 .*has no backup/s, 'a restore needs a backup');
+is(outcome($pg->db, 'SELECT count(*) FROM htable_backups'), 0, '... and the view shows none');
+is(state_of($pg->db, $_), '22023', "refused: $_") for map { "CALL htable_backup($_ => '-1 day')" } qw(ttl keep_log);
+like(said($pg->db, 'BEGIN; CALL htable_backup()'), qr/^25001 /, 'a backup cannot run in a transaction block');
+$pg->run('ROLLBACK');
+
+my $first = $app->backup;
+$app->both(q{UPDATE item@ SET code = 'x' || id WHERE id <= 10}, 'DELETE FROM item@ WHERE id BETWEEN 11 AND 20',
+	q{INSERT INTO item@ VALUES (11, 'c1', 5)});
+$pg->run(map { ("UPDATE $_ SET n = n + 1 WHERE id = 50") x 3 } qw(item item_twin));
+is(outcome($pg->db, 'SELECT backup, cardinality(snapshots), log_bytes > 0, obstacle IS NULL, fence IS NULL'
+	. ' FROM htable_backups'), "$first,2,1,1,1", 'the view shows the backup, with the snapshots of table and index');
+like($app->restore($pg->db), qr/^55000 .*not known to be a copy.*force/s, 'the original is not restored by mistake');
+
+my $copy = $app->template;
+$app->both('DELETE FROM item@ WHERE id > 60');
+like(said($copy, 'TABLE item'), qr/^55000 .*template.*htable_restore.*htable_backup_take_over/s,
+	'a copy is fenced, with the reason and both ways out');
+like(said($copy, 'CALL htable_restore()'), qr/^42P07 /, 'a restore overwrites no table');
+like($app->restore($copy, q{backup => 'none'}), qr/^42704 /, '... and needs a backup that exists');
+is(state_of($copy, "CALL htable_restore('$_->[0]')"), $_->[1], "the namespace $_->[0] is refused")
+	for [ 'a:b', '22023' ], [ 'hbase', '0A000' ];
+is($app->restore($copy), '', 'the copy is restored');
+is(faults($copy, 'item') . outcome($copy, 'SELECT count(*) FROM item'), 91, '... to its own time');
+is(state_of($copy, q{INSERT INTO item VALUES (200, 'x1')}), '23505', '... with its unique index');
+if ($ENV{HTABLE_KEYTABS})
+{
+	$copy->do(q{CREATE ROLE alice SUPERUSER; CREATE USER MAPPING FOR alice SERVER hbase OPTIONS (user 'alice');}
+		. ' SET ROLE alice');
+	is(outcome($copy, 'SELECT count(*) FROM item') . ' ' . state_of($copy, 'DELETE FROM item'), '91 42501',
+		"... and with HBase's permissions");
+	$copy->do('RESET ROLE');
+}
+is(said($copy, 'UPDATE item SET n = -1; ALTER TABLE item DROP CONSTRAINT item_code_key'), '', 'it can be changed');
+is(scalar $app->tables($app->{namespaces}[-1]), 1, '... and drops its own index');
+is(faults($pg->db, 'item'), '', 'the original is unchanged');
+
+# ---- HBase loses the tables of a running database ----
+
+$app->drop_tables($app->name('item'));
+is(said($pg->db, 'CALL htable_restore()') . faults($pg->db, 'item'), '', 'lost tables return under their names');
+
+# ---- old backups ----
+
+sub backups { return outcome($pg->db, 'SELECT backup, obstacle IS NULL FROM htable_backups') }
+sub snapshot_exists { return said($app->{keeper}, "SELECT htable_drop_snapshot('hbase', '$_[0]')") eq '' ? 1 : 0 }
+
+$pg->run('ALTER TABLE item DROP CONSTRAINT item_code_key');
+my @names = $app->backup(q{ttl => '0 s'});
+my $expiring = $pg->value('SELECT snapshots[1] FROM htable_backups');
+push @names, $app->backup(q{keep_log => '1 day'});
+is(backups(), "$names[0],1; $names[1],1", 'the newest two backups stay, even after their ttl');
+push @names, map { $app->backup } 1 .. 2;
+is(backups(), "$names[1],1; $names[2],1; $names[3],1", 'an older one is dropped after it');
+is(snapshot_exists($expiring), 0, '... with its snapshots');
+$pg->run("UPDATE htable_backup.base SET expires_at = now() WHERE backup = '$names[1]'");
+$app->both('UPDATE item@ SET n = 7');
+push @names, map { $app->backup } 1 .. 2;
+is(backups(), "$names[2],0; $names[3],0; $names[4],1; $names[5],1", 'without a ttl, snapshots outlast their log');
+is($pg->value('SELECT count(table_name) FROM htable_backup.log'), 0, 'the old log is deleted');
+
+like(said($pg->db, 'SET client_min_messages = notice; SELECT htable_backup_end()'), qr/snapshot "\Q$names[5]/,
+	'the end of the backups names the snapshots that stay');
+is(outcome($pg->db, q{SELECT to_regnamespace('htable_backup') IS NULL, ftoptions::text ~ 'backup_identity'}
+	. ' FROM pg_foreign_table'), '1,0', '... and leaves neither log nor identity');
+$pg->run('BEGIN', 'UPDATE item SET n = 8 WHERE id = 1');
+my $next = 'SELECT pg_snapshot_xmax(pg_current_snapshot())';
+my $before = $pg->value($next);
+$pg->run('COMMIT');
+is($pg->value($next), $before, 'a COMMIT of one row needs no local transaction again');
+
+$app->finish;
+done_testing();
