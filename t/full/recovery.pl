@@ -7,11 +7,13 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use File::Temp;
+use HTableBackup qw(faults);
 use HTableNode qw(eventually);
 use HTableTest;
 use Test::More;
 
-my $t = HTableTest->begin('recovery', bare => 1);
+my $t = HTableTest->begin('recovery');
 
 # For each section of the page, its code blocks as shell commands; and the blocks that have not run yet.
 my (%recipes, %unused);
@@ -123,11 +125,11 @@ $primary->run($mirror);
 subtest 'a staging copy leaves production alone' => sub {
 	my $before = orders($primary);
 	my $copy = $primary->base_backup;
-	follow($copy, 'Staging copies');
+	follow($copy, 'Tables without a backup');
 	$copy->start;
 	is(orders($copy), $before, 'it reads HBase');
 	like($copy->refusal($_), qr/^25006/, "refused: $_") for 'UPDATE orders SET n = 0', 'DELETE FROM event';
-	follow($copy, 'Staging copies', 2);
+	follow($copy, 'Tables without a backup', 2);
 	is($copy->refusal('UPDATE orders SET n = 0'), 'no error', 'the local table can be changed');
 	is(orders($primary), $before, "production's rows are unchanged");
 	add_rows($primary);
@@ -141,7 +143,7 @@ subtest 'a standby that lags takes over' => sub {
 	$primary->stop('immediate');
 	$standby->run('SELECT pg_promote()');
 	advance_sequences($standby);
-	follow($primary, 'Staging copies');
+	follow($primary, 'Tables without a backup');
 	$primary->start;
 	is(inserts($primary), '25006 25006 25006', 'the old primary starts read-only');
 	ok($standby->follows('orders', 'orders_here'), 'the mirror follows');
@@ -156,7 +158,7 @@ subtest 'point-in-time recovery' => sub {
 		"INSERT INTO note VALUES ('lost')");
 	add_rows($primary);
 	$primary->run('SELECT pg_switch_wal()');
-	follow($copy, 'Staging copies');
+	follow($copy, 'Tables without a backup');
 	$copy->shell('touch data/recovery.signal');
 	$copy->start;
 	await_primary($copy);
@@ -165,7 +167,7 @@ subtest 'point-in-time recovery' => sub {
 	discard($primary);
 	$primary = $copy;
 	follow($primary, 'Sequences');
-	follow($primary, 'Point-in-time recovery');
+	follow($primary, 'Tables without a backup', 3);
 	is(inserts($primary), 'ok ok ok', 'INSERT works again');
 	ok($primary->follows('orders', 'orders_here'), 'the mirror follows');
 };
@@ -220,7 +222,108 @@ subtest 'pg_upgrade' => sub {
 	rebuild($primary);
 };
 
-is(join(', ', sort keys %unused), '', 'every recipe has run');
 $primary->finish;
-$t->finish;
+
+# ---- a database with backups ----
+
+my $app = HTableBackup->new($t, wal_keep_size => '256MB');
+my $site = File::Temp->newdir;
+my $hbase_root = "$ENV{HTABLE_SANDBOX}/hbase/data/root";
+my $orders = $app->name('orders');
+
+# Runs a block as this user, who may read HBase's jars and files, and with the test's own names in HBase.
+sub operate
+{
+	my ($pg, $title, $number) = @_;
+	$number //= 1;
+	local @ENV{qw(PGHOST PGPORT PGUSER PGOPTIONS)} = ($pg->{home}, 5432, 'postgres', '-c client_min_messages=error');
+	local $_ = $recipes{$title}[ $number - 1 ];
+	delete $unused{"$title $number"};
+	s{hdfs://other-site/backup}{file://$site}g;
+	s{hdfs://new-cluster/hbase}{file://$hbase_root}g;
+	s/htable_restore\('\K\w+/$app->new_namespace/e;
+	s/'orders'/'$orders'/;
+	$pg->db->disconnect;
+	my $printed = qx{exec 2>&1; set -e; cd $pg->{home}; psql() { command psql -X -v ON_ERROR_STOP=1 "\$@"; }
+		hbase() { java \$JAVA_OPTS -cp "\$HBASE_CLASSPATH" "\$@" --mappers 1 --no-checksum-verify; }\n$_};
+	ok($? == 0, "$title: the recipe runs") or diag $printed;
+	return $printed;
+}
+
+sub recovered
+{
+	my ($copy, $source, %target) = @_;
+	$source->run('SELECT pg_switch_wal()');
+	$copy->shell(join "\n", 'touch data/recovery.signal', map {"echo \"$_ = '$target{$_}'\" >>data/postgresql.conf"}
+		keys %target);
+	$copy->start;
+	await_primary($copy);
+	return $copy;
+}
+
+$primary = $app->{pg};
+$app->move('orders', 'id serial PRIMARY KEY, n int', 'CREATE INDEX ON orders@ (n)',
+	'INSERT INTO orders@ (n) SELECT generate_series(1, 500)');
+operate($primary, 'The nightly backup');
+$app->note_snapshots;
+my @settings = (HTableBackup::SETTINGS, restore_command => "cp $primary->{home}/data/pg_wal/%f %p",
+	recovery_target_action => 'promote');
+my ($for_accident, $for_disaster) = map { $primary->base_backup(@settings) } 1, 2;
+$app->both('UPDATE orders@ SET n = -n WHERE id % 9 = 0');
+
+subtest 'a staging copy has its own tables' => sub {
+	operate($primary, 'A staging copy');
+	my $staging = $primary->session('staging');
+	is(faults($staging, 'orders'), '', 'it has the rows');
+	$staging->do('DELETE FROM orders');
+	is(faults($primary->db, 'orders'), '', 'production keeps its own');
+};
+
+subtest 'an accident is undone' => sub {
+	$app->both('DELETE FROM orders@ WHERE id > 100');
+	my ($xid) = operate($primary, 'Undoing an accident') =~ /^ *(\d+) \|.*\| +400$/m;
+	recovered($for_accident, $primary, recovery_target_xid => $xid, recovery_target_inclusive => 'off');
+	operate($for_accident, 'Undoing an accident', 2);
+	is(faults($for_accident->db, 'orders') . $for_accident->value('SELECT count(*) FROM orders'), 500, 'the rows are back');
+	discard($for_accident);
+};
+
+subtest 'all is lost but the exported snapshots and the backup of PostgreSQL' => sub {
+	$primary->run(q{SELECT pg_create_restore_point('end')});
+	recovered($for_disaster, $primary, recovery_target_name => 'end');
+	discard($primary);
+	$primary = $app->{pg} = $for_disaster;
+	$app->drop_tables($app->{prefix});
+	$app->drop_snapshots(keys %{ $app->{snapshots} });
+	system 'rm', '-rf', glob "$hbase_root/archive/data/default/$orders*";
+	like($app->obstacle, qr/Snapshot .* does not exist/, 'the view misses the snapshots');
+	operate($primary, 'The loss of everything');
+	$app->note_snapshots;
+	is(faults($primary->db, 'orders') . $primary->value('SELECT count(*) FROM orders'), 100, 'no transaction is lost');
+};
+
+subtest 'pg_upgrade with backups' => sub {
+	$primary->stop;
+	my $other = $primary->sibling($initdb, HTableBackup::SETTINGS);
+	ok($other->shell(qq{pg_upgrade --no-sync -b "\$(pg_config --bindir)" -d $primary->{home}/data -D data}), 'it runs')
+		or diag($other->printed);
+	($primary = $app->{pg} = $other)->start;
+	like($primary->refusal('TABLE orders'), qr/^55000 .*pg_upgrade/s, 'the new server is fenced');
+	operate($primary, 'The fence');
+	$app->note_snapshots;
+	is(faults($primary->db, 'orders') . $app->obstacle, '', 'it has taken over');
+};
+
+subtest 'a dump with rows fills a new cluster' => sub {
+	$primary->shell('pg_dump -U postgres -Fc -f app.dump --include-foreign-data=hbase app');
+	$primary->db->disconnect;
+	$primary->session('postgres')->do('DROP DATABASE app');
+	$app->drop_tables($orders);
+	$primary->{database} = 'postgres';
+	operate($primary, 'A dump with rows');
+	is(faults($primary->session('app'), 'orders'), '', 'it has the rows and their index');
+};
+
+is(join(', ', sort keys %unused), '', 'every recipe has run');
+$app->finish;
 done_testing();

@@ -137,6 +137,11 @@ ok($pg->shell('pg_dump -Fc -f dump app; PGOPTIONS=--htable_fdw.read_only=on pg_r
 	'a dump is restored') or diag $pg->printed;
 is(outcome($pg->session('restored'), q{SELECT count(*) FROM shop.event WHERE at = '2026-10-26'}), 3, '... and read');
 step('the end of the mirror', postgres => '', q{SELECT ext.htable_mirror_end('item_here')});
+step('a backup', postgres => 1, q{ALTER FOREIGN TABLE old OPTIONS (exclusive 'true')}, 'CALL ext.htable_backup()',
+	'SELECT count(*) FROM ext.htable_backups WHERE obstacle IS NULL');
+step('... logs a COMMIT', owner => 1, 'UPDATE part SET stock = 2 WHERE id = 1 RETURNING id');
+step('... and is restored', postgres => 3001, q{CALL ext.htable_restore('restored', force => true)},
+	'SELECT sum(stock) FROM part');
 step('moving back', owner => 1303, map({"SELECT ext.htable_$_('event')"} qw(remove_parent move_back)),
 	'SELECT count(*) FROM event');
 

@@ -126,8 +126,15 @@ for my $form (@forms)
 		if ($table eq 'packed')
 		{
 			# A statement of many rows may be the one that renews a cached answer of the master.
-			cmp_ok($rpcs, '<=', $plain[0] + ($plain[0] > 4) + ($more_packed_rpcs{$name} // 0),
-				"$name takes no more RPCs if packed");
+			my $limit = $plain[0] + ($plain[0] > 4) + ($more_packed_rpcs{$name} // 0);
+
+			# The table's families, endpoints and size expire after a minute, but not in two statements in a row.
+			if ($rpcs > $limit)
+			{
+				($rpcs) = cost_of($sql);
+				$db->do($restore) if $restore;
+			}
+			cmp_ok($rpcs, '<=', $limit, "$name takes no more RPCs if packed");
 			next;
 		}
 		my $most_bytes = ($bytes_factor{"$name, $table"} // 2) * $plain[1] + MORE_BYTES;

@@ -34,9 +34,11 @@ sub blocks
 
 sub rows { my ($sql) = @_; return join ' ', map { join '|', map { $_ // '-' } @$_ } @{ $db->selectall_arrayref($sql) } }
 
+# EXPLAIN renews the table's size estimate, which expires after a minute.
 sub rpcs
 {
 	my ($sql) = @_;
+	$db->do("EXPLAIN $sql");
 	my $count = 'SELECT sum(rpcs) FROM htable_get_connections()';
 	my $before = $db->selectrow_array($count);
 	$db->do($sql);

@@ -11,7 +11,7 @@ use List::Util qw(max min);
 use POSIX qw(sysconf strftime _SC_CLK_TCK);
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
-our @EXPORT_OK = qw(now median spread process_cpu reaped_cpu parent_of peak_kb peak_reset machine);
+our @EXPORT_OK = qw(now median spread process_cpu reaped_cpu parent_of peak_kb peak_reset private_mb machine);
 
 my $TICKS = sysconf(_SC_CLK_TCK);
 
@@ -21,6 +21,13 @@ sub median
 {
 	my @v = sort { $a <=> $b } @_;
 	return @v % 2 ? $v[$#v / 2] : ($v[@v / 2 - 1] + $v[@v / 2]) / 2;
+}
+
+# Resident memory without shared buffers and libraries, in MB.
+sub private_mb
+{
+	open my $status, '<', "/proc/$_[0]/status" or die "/proc/$_[0]/status: $!\n";
+	return (map { /^RssAnon:\s*(\d+)/ ? $1 / 1024 : () } readline $status)[0];
 }
 
 sub spread
