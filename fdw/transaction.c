@@ -37,13 +37,7 @@ write_transaction_to_hbase(void)
 	changes = htable_next_table_with_changes(NULL) != NULL ? htable_commit_begin_and_lock_rows() : NULL;
 	htable_table_lock_for_commit();
 	foreach(lc, htable_pending_bulk_loads())
-	{
-		const HtablePendingBulkLoad *load = lfirst(lc);
-
-		htable_redo_before_write(load->table_name, (rc_bytes) {0});
-		if (htable_temp_length(load->rows) > 0)
-			htable_backup_log_gap(load->serverid, load->table_name, "it was loaded in bulk", false);
-	}
+		htable_redo_before_write(((HtablePendingBulkLoad *) lfirst(lc))->table_name, (rc_bytes) {0});
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
 	has_loads = htable_bulk_stage_loads(htable_pending_bulk_loads());
@@ -65,6 +59,13 @@ write_transaction_to_hbase(void)
 	htable_drop_unused_index_tables();
 	if (!has_loads && changes == NULL)
 		return;
+	foreach(lc, htable_pending_bulk_loads())
+	{
+		const HtablePendingBulkLoad *load = lfirst(lc);
+
+		if (htable_temp_length(load->rows) > 0)
+			htable_backup_log_gap(load->serverid, load->table_name, "it was loaded in bulk", true);
+	}
 
 	/* 3. Run the serializable check early.  From now on a conflicting transaction fails instead of this one. */
 	PreCommit_CheckForSerializationFailure();

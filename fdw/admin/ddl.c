@@ -9,6 +9,7 @@
  * then.  What the session knows of the table is forgotten in any case.
  */
 #include "ddl.h"
+#include "fdw/redo/backup_log.h"
 #include "fdw/journal/journal.h"
 #include "fdw/phoenix/phoenix.h"
 
@@ -95,6 +96,8 @@ htable_ddl_check_not_system(const char *table_name)
 static void
 change_and_forget(HtableConnection *connection, const char *name, const HtableTableChange *how, void *what)
 {
+	if (how->gap != NULL)
+		htable_raise_if_fenced(NULL, htable_why_base_is_fenced(false));
 	PG_TRY();
 	{
 		htable_table_change(connection, name, how, what);

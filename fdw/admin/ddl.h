@@ -35,6 +35,9 @@ extern rc_status htable_run_chore(HtableConnection *connection, const char *tabl
 /* Returns the size of a table's files and MemStores, optionally after a flush, or -1 if HBase does not tell it. */
 extern int64 htable_table_megabytes(HtableConnection *connection, const char *table_name, bool flushes);
 
+/* Returns when a table's oldest region was created, in ms since 1970 by HBase's clock; or PG_INT64_MAX. */
+extern int64 htable_oldest_region_time(HtableConnection *connection, const char *table_name);
+
 /* ---- ddl.c: checks and steps that all changes share ---- */
 
 /* Raises 25006 if the SQL function may not change HBase now. */

@@ -288,6 +288,31 @@ htable_table_megabytes(HtableConnection *connection, const char *table_name, boo
 	return visit_regions(connection, table_name, add_region_size, &megabytes, &err) == RC_OK ? megabytes : -1;
 }
 
+/* A region's name ends with a comma, its ID, and its encoded name.  The ID is the time of its creation. */
+static void
+find_oldest_region(void *arg, const rc_region_view *region)
+{
+	const char *name = (const char *) region->name.data;
+	const char *comma = memrchr(name, ',', region->name.len);
+	int64	   *oldest = arg;
+
+	if (comma != NULL)
+		*oldest = Min(*oldest, strtoi64(pnstrdup(comma + 1, name + region->name.len - comma - 1), NULL, 10));
+}
+
+int64
+htable_oldest_region_time(HtableConnection *connection, const char *table_name)
+{
+	int64		oldest = PG_INT64_MAX;
+	rc_error	err;
+
+	htable_session_set_deadline(connection);
+	if (visit_regions(connection, table_name, find_oldest_region, &oldest, &err) != RC_OK &&
+		err.status != RC_TABLE_MISSING)
+		htable_raise(connection, table_name, &err);
+	return oldest;
+}
+
 /* htable_regions(server_name, table_name): a row for each region, in the order of keys. */
 Datum
 htable_regions(PG_FUNCTION_ARGS)

@@ -3,6 +3,7 @@
  *		SQL functions that take and delete HBase snapshots.  ROLLBACK undoes neither.
  */
 #include "ddl.h"
+#include "fdw/redo/backup_log.h"
 
 #include <locale.h>
 #include <math.h>
@@ -130,6 +131,7 @@ Datum
 htable_drop_snapshot(PG_FUNCTION_ARGS)
 {
 	htable_ddl_check_writable("htable_drop_snapshot()");
+	htable_raise_if_fenced(NULL, htable_why_base_is_fenced(false));
 	htable_moved_back_refuse(htable_checked_snapshot_name(text_to_cstring(PG_GETARG_TEXT_PP(1))), true, "drop");
 	take_or_delete_snapshot(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
 	PG_RETURN_VOID();

@@ -72,6 +72,9 @@ extern void htable_backup_unlock(void);
 extern List *htable_backup_tables(bool for_restore);
 extern HtableBackupTable *htable_backup_table_named(const List *tables, uint64 cluster, const char *name);
 
+/* An error context callback, whose argument points to the OID of a foreign table. */
+extern void htable_backup_error_context(void *relid);
+
 /* Returns the OIDs of all foreign tables that have an identity, except temporary ones. */
 extern List *htable_backup_marked_relations(void);
 
@@ -116,6 +119,7 @@ typedef struct HtableBackupSurvey
 	List	   *tables;			/* HtableBackupTables */
 	const char *log_fault;		/* Why no part of the log can be trusted, or NULL. */
 	int64		log_bytes;
+	bool		has_own_xids;	/* The events were stored in this cluster, or in a physical copy's original. */
 } HtableBackupSurvey;
 
 /* Sets only `backups` and `changes`. */

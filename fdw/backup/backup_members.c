@@ -7,6 +7,7 @@
  */
 #include "backup.h"
 
+#include "access/heapam.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
@@ -205,6 +206,12 @@ add_foreign_table(List **tables, Oid relid, bool for_restore)
 	return is_reason || (for_restore && stored != NULL) ? table : NULL;
 }
 
+void
+htable_backup_error_context(void *relid)
+{
+	errcontext("foreign table \"%s\" of the backup", get_rel_name(*(Oid *) relid));
+}
+
 List *
 htable_backup_tables(bool for_restore)
 {
@@ -214,11 +221,15 @@ htable_backup_tables(bool for_restore)
 
 	foreach(lc, htable_query_oids(PG_CATALOG_NAMESPACE, CANDIDATES_QUERY))
 	{
+		Oid			relid = lfirst_oid(lc);
+		ErrorContextCallback context = {error_context_stack, htable_backup_error_context, &relid};
 		HtableBackupTable *table;
 
-		LockRelationOid(lfirst_oid(lc), AccessShareLock);
-		table = htable_has_relation(lfirst_oid(lc)) ? add_foreign_table(&candidates, lfirst_oid(lc), for_restore) : NULL;
-		UnlockRelationOid(lfirst_oid(lc), AccessShareLock);
+		LockRelationOid(relid, AccessShareLock);
+		error_context_stack = &context;
+		table = htable_has_relation(relid) ? add_foreign_table(&candidates, relid, for_restore) : NULL;
+		error_context_stack = context.previous;
+		UnlockRelationOid(relid, AccessShareLock);
 		if (table != NULL)
 			tables = list_append_unique_ptr(tables, table);
 	}
@@ -238,19 +249,16 @@ htable_backup_tables(bool for_restore)
 const char *
 htable_why_database_is_fenced(bool if_promoted)
 {
-	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, &(const char *) {NULL});
-	const char *identity = base != NULL ? htable_identity_of_events(htable_backup_events(base, NULL)) : NULL;
-	const char *reason = identity != NULL ?
-		htable_why_identity_is_fenced(identity, RelationGetRelid(base), if_promoted) : NULL;
+	const char *reason = htable_why_base_is_fenced(if_promoted);
+	const char *identity;
 	ListCell   *lc;
 
-	if (base != NULL)
-		table_close(base, AccessShareLock);
 	foreach(lc, reason == NULL ? htable_backup_marked_relations() : NIL)
 	{
 		if ((identity = htable_backup_identity_of(lfirst_oid(lc))) != NULL &&
 			(reason = htable_why_identity_is_fenced(identity, lfirst_oid(lc), if_promoted)) != NULL)
-			return psprintf("Foreign table \"%s\" is fenced. %s", get_rel_name(lfirst_oid(lc)), reason);
+			return psprintf("Foreign table \"%s\" is fenced. %s If it does not belong here, drop it.",
+							get_rel_name(lfirst_oid(lc)), reason);
 	}
 	return reason;
 }
@@ -258,7 +266,7 @@ htable_why_database_is_fenced(bool if_promoted)
 Relation
 htable_backup_open_if_original(int32 *epoch)
 {
-	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, RowExclusiveLock, &(const char *) {NULL});
+	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, RowExclusiveLock, NULL);
 	const char *identity = base != NULL ? htable_identity_of_events(htable_backup_events(base, NULL)) : NULL;
 
 	*epoch = htable_identity_read(identity).epoch;
@@ -315,7 +323,9 @@ htable_backup_drop_tables(void)
 	if (htable_query(schema, "SELECT 1 FROM pg_namespace n JOIN pg_roles r ON r.oid = nspowner "
 					 "WHERE n.oid = $1 AND rolsuper") == NIL)
 		return;
-	htable_query(InvalidOid, "SET LOCAL client_min_messages = warning; DROP SCHEMA " HTABLE_BACKUP_SCHEMA " CASCADE");
+	/* The tables go first, so that the notices of CASCADE name only the DBA's own objects. */
+	htable_query(InvalidOid, "DROP TABLE IF EXISTS " HTABLE_BACKUP_SCHEMA ".log, " HTABLE_BACKUP_SCHEMA ".base CASCADE;"
+				 "DROP SCHEMA " HTABLE_BACKUP_SCHEMA " CASCADE");
 }
 
 void
@@ -325,6 +335,21 @@ htable_backup_check_caller(const char *function)
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("must be superuser to call %s", function)));
 	htable_ddl_check_writable(function);
 	htable_refuse_if_read_only(function);
+}
+
+/* The table that a failed restore has left may be in use from now on, so no later restore may drop it. */
+static void
+forget_clones(void)
+{
+	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
+	ListCell   *lc;
+
+	foreach(lc, htable_backup_events(base, NULL))
+	{
+		if (((HtableBackupEvent *) lfirst(lc))->kind == HTABLE_EVENT_CLONE)
+			simple_heap_delete(base, &((HtableBackupEvent *) lfirst(lc))->tid);
+	}
+	table_close(base, NoLock);
 }
 
 /* SQL function htable_backup_take_over(): lifts the fence, so that this database uses the original's tables. */
@@ -343,6 +368,7 @@ htable_backup_take_over(PG_FUNCTION_ARGS)
 	}
 	(void) htable_backup_create_tables(get_func_namespace(fcinfo->flinfo->fn_oid));
 	epoch = htable_backup_begin_epoch();
+	forget_clones();
 	foreach(lc, htable_backup_marked_relations())
 	{
 		if (htable_is_copy_of_move(lfirst_oid(lc)))
@@ -368,7 +394,7 @@ htable_backup_end(PG_FUNCTION_ARGS)
 	htable_raise_if_fenced(NULL, htable_why_database_is_fenced(false));
 	foreach(lc, htable_backup_marked_relations())
 		htable_backup_set_identity(lfirst_oid(lc), NULL);
-	if ((base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, &(const char *) {NULL})) != NULL)
+	if ((base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL)) != NULL)
 	{
 		foreach(lc, htable_backup_events(base, SnapshotSelf))
 		{
@@ -397,7 +423,8 @@ mark_declared_table(Oid relid)
 	Relation	base;
 	int32		epoch;
 
-	if (htable_why_table_is_fenced(serverid, name) != NULL)
+	if (htable_why_table_is_fenced(serverid, name) != NULL ||
+		(needs_backup(relid) && htable_why_base_is_fenced(false) != NULL))
 	{
 		identity = htable_identity_make(InvalidOid, 0, 0, name);
 		htable_backup_set_identity(relid, &identity);
@@ -415,18 +442,26 @@ mark_declared_table(Oid relid)
 	}
 }
 
-/* A new table can only be a copy, whatever identity it is given.  The owner of any other may have repointed it. */
+/*
+ * A new table can only be a copy, whatever identity it is given.  That of an ordinary role fences no other table.  The
+ * owner of an older table may have repointed it.
+ */
 static void
 check_identity_after_ddl(Oid relid, bool is_new)
 {
-	if (htable_backup_is_own(relid) && is_new)
-		htable_backup_fence(relid);
-	else if (htable_backup_is_own(relid) &&
-			 !htable_identity_names(htable_identity_read(htable_backup_identity_of(relid)),
-									htable_hbase_table_of(relid)))
+	HtableBackupIdentity identity = htable_identity_read(htable_backup_identity_of(relid));
+	const HtableTableOptions *options = htable_table_options(relid);
+	bool		has_name = htable_check_table_name(options->table_name, &(const char *) {NULL}) == NULL;
+
+	if (is_new && options->backup_identity != NULL && (!superuser() || htable_backup_is_own(relid)))
+	{
+		identity.system = superuser() ? identity.system : 0;
+		identity.relation = InvalidOid;
+		htable_backup_set_identity(relid, &identity);
+	}
+	else if (htable_backup_is_own(relid) && !htable_identity_names(identity, htable_hbase_table_of(relid)))
 		htable_backup_set_identity(relid, NULL);
-	if (htable_backup_identity_of(relid) == NULL && htable_mapping_try(relid) != NULL &&
-		htable_table_options(relid)->can->has_servers)
+	if (htable_backup_identity_of(relid) == NULL && has_name && options->can->has_servers)
 		mark_declared_table(relid);
 }
 

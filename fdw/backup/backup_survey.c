@@ -6,12 +6,15 @@
 #include "backup.h"
 
 #include "access/table.h"
+#include "access/transam.h"
+#include "access/xlog.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/fmgrprotos.h"
 #include "utils/snapmgr.h"
 #include "utils/tuplestore.h"
+#include "utils/xid8.h"
 
 PG_FUNCTION_INFO_V1(htable_backups);
 
@@ -98,9 +101,11 @@ survey_record(const HtableLogRecord *record, void *arg)
 HtableBackupSurvey *
 htable_backup_survey(Relation base, Snapshot snapshot)
 {
-	HtableBackupSurvey *survey = htable_backup_group_events(htable_backup_events(base, snapshot));
+	const List *events = htable_backup_events(base, snapshot);
+	HtableBackupSurvey *survey = htable_backup_group_events(events);
 	Relation	log;
 
+	survey->has_own_xids = htable_identity_read(htable_identity_of_events(events)).system == GetSystemIdentifier();
 	survey->tables = htable_backup_tables(true);
 	if ((log = htable_backup_try_open(HTABLE_BACKUP_LOG, AccessShareLock, &survey->log_fault)) == NULL)
 		return survey;
@@ -153,9 +158,36 @@ describe_gap(const HtableBackupTable *table, const HtableBackupEvent *gap)
 }
 
 /*
- * An attempt whose transaction this database has not seen commit may still be running at its time, as in a recovery to
- * just before an accident.  It matters only if the snapshot may have its rows, or if later changes have built on them.
+ * Has an attempt's transaction aborted, or can that not be known here?  One that a recovery has cut off has no record
+ * of its abort, and was still running at the recovery's target.
  */
+static bool
+has_failed(const HtableBackupSurvey *survey, const HtableBackupEvent *attempt)
+{
+	LOCAL_FCINFO(call, 1);
+	Datum		status;
+
+	if (!survey->has_own_xids || !FullTransactionIdPrecedes(attempt->xid, ReadNextFullTransactionId()))
+		return true;
+	InitFunctionCallInfoData(*call, NULL, 1, InvalidOid, NULL, NULL);
+	call->args[0] = (NullableDatum) {FullTransactionIdGetDatum(attempt->xid)};
+	status = pg_xact_status(call);
+	return call->isnull || (strcmp(TextDatumGetCString(status), "aborted") == 0 &&
+							(TransactionIdDidAbort(XidFromFullTransactionId(attempt->xid)) ||
+							 htable_instant_floor(attempt->logged_at) >= htable_directory_copied_at()));
+}
+
+/*
+ * An attempt that was still running at this database's time, as in a recovery to just before an accident, matters only
+ * if the snapshot may have its rows, or if later changes have built on them.
+ */
+static bool
+is_gap(const HtableBackupSurvey *survey, const HtableBackupTable *table, const HtableBackupEvent *attempt)
+{
+	return attempt->logged_at <= table->source->end->logged_at ||
+		htable_position_compare(table->last_change, attempt->position) > 0 || has_failed(survey, attempt);
+}
+
 static void
 apply_changes(const HtableBackupSurvey *survey, HtableBackupTable *table)
 {
@@ -173,7 +205,7 @@ apply_changes(const HtableBackupSurvey *survey, HtableBackupTable *table)
 			continue;
 		if (event->kind == HTABLE_EVENT_GAP && gap == NULL)
 			gap = event;
-		else if (event->kind == HTABLE_EVENT_ATTEMPT && attempt == NULL)
+		else if (event->kind == HTABLE_EVENT_ATTEMPT && attempt == NULL && is_gap(survey, table, event))
 			attempt = event;
 		else if (event->kind == HTABLE_EVENT_TRUNCATE)
 		{
@@ -182,11 +214,8 @@ apply_changes(const HtableBackupSurvey *survey, HtableBackupTable *table)
 			table->replays_from = event->position;
 		}
 	}
-	if (gap == NULL && attempt != NULL && (attempt->logged_at <= table->source->end->logged_at ||
-										   htable_position_compare(table->last_change, attempt->position) > 0))
-		gap = attempt;
-	if (gap != NULL)
-		table->doubt = describe_gap(table, gap);
+	if (gap != NULL || attempt != NULL)
+		table->doubt = describe_gap(table, gap != NULL ? gap : attempt);
 }
 
 static void
@@ -303,7 +332,7 @@ Datum
 htable_backups(PG_FUNCTION_ARGS)
 {
 	Relation	base = htable_backup_marked_relations() != NIL ? htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock) :
-		htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, &(const char *) {NULL});
+		htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL);
 	const HtableBackupSurvey *survey;
 	const char *fence;
 	Snapshot	snapshot;

@@ -94,18 +94,12 @@ take_snapshot(Relation base, const HtableBackupEvent *start, HtableConnection *c
 	}
 }
 
-static void
-describe_table(void *relid)
-{
-	errcontext("backing up foreign table \"%s\"", get_rel_name(*(Oid *) relid));
-}
-
 /* Takes the snapshots of a table and its valid indexes.  A restore builds an index whose HBase table is missing. */
 static void
 back_up_table(Relation base, const HtableBackupEvent *start, const HtableBackupTable *table)
 {
 	Oid			first = linitial_oid(table->relids);
-	ErrorContextCallback context = {error_context_stack, describe_table, &first};
+	ErrorContextCallback context = {error_context_stack, htable_backup_error_context, &first};
 	HtableConnection *connection;
 	List	   *names = list_make1((char *) table->name);
 	ListCell   *relid;
@@ -140,18 +134,6 @@ end_backup(Relation base, const HtableBackupEvent *start)
 
 /* ---- moves ---- */
 
-/* Returns the newest backup that has begun, or NULL. */
-static const HtableBackup *
-newest_backup(const HtableBackupSurvey *survey)
-{
-	for (int i = list_length(survey->backups) - 1; i >= 0; i--)
-	{
-		if (((HtableBackup *) list_nth(survey->backups, i))->start->kind == HTABLE_EVENT_BACKUP)
-			return list_nth(survey->backups, i);
-	}
-	return NULL;
-}
-
 static HtableBackupIdentity
 identity_for(Oid relid, int32 epoch)
 {
@@ -171,27 +153,23 @@ has_identity(Oid relid, HtableBackupIdentity wanted)
 		present.cluster == wanted.cluster && present.name_hash == wanted.name_hash;
 }
 
-/* The move is the only writer of its table.  Its snapshots live as long as those of the newest backup would. */
+/* The move is the only writer of its table. */
 bool
 htable_backup_add_moved_table(Oid relid)
 {
 	HtableBackupIdentity identity;
 	HtableBackupEvent start;
-	const HtableBackup *last;
 	Relation	base;
 	int32		epoch;
 
 	lock_moves(ShareLock);
 	if ((base = htable_backup_open_if_original(&epoch)) == NULL)
 		return false;
-	last = newest_backup(htable_backup_group_events(htable_backup_events(base, NULL)));
 	identity = identity_for(relid, epoch);
 	htable_backup_set_identity(relid, &identity);
 	start = (HtableBackupEvent) {
 		HTABLE_EVENT_MOVE, {epoch, GetXLogInsertRecPtr()},.backup = psprintf("%s_%u", name_of_backup("move"), relid)
 	};
-	if (last != NULL && last->start->expires_at != 0 && !TIMESTAMP_NOT_FINITE(last->start->expires_at))
-		start.expires_at = GetCurrentTimestamp() + (last->start->expires_at - last->start->logged_at);
 	htable_event_insert(base, &start, true);
 	back_up_table(base, &start, &(HtableBackupTable) {
 		htable_hbase_table_of(relid), identity.cluster, GetForeignServerIdByRelId(relid), list_make1_oid(relid)
@@ -503,29 +481,38 @@ drop_backup(Relation base, const HtableBackup *backup)
 }
 
 /*
- * Drops the backups and moves that have expired or failed.  Returns the position from which the others need the log.
- * A move that has begun after the newest backup may still be running.
+ * Drops the backups that have expired or failed, and the moves that follow no other backup or have failed.  Returns the
+ * position from which the rest needs the log.  A move that has begun after the newest backup may still be running.
  */
 static HtableLogPosition
 drop_old_backups(Relation base, const List *backups, TimestampTz keeps_log_since)
 {
 	TimestampTz now = GetCurrentTimestamp();
 	HtableLogPosition horizon = {0};
+	List	   *older_moves = NIL;
 	int			newer = 0;
+	ListCell   *lc;
 
 	for (int i = list_length(backups) - 1; i >= 0; i--)
 	{
-		const HtableBackup *backup = list_nth(backups, i);
+		HtableBackup *backup = list_nth(backups, i);
 		const HtableBackupEvent *start = backup->start;
 
 		if ((newer > 0 && backup->end == NULL) ||
 			(newer >= KEPT_BACKUPS && start->expires_at != 0 && start->expires_at <= now))
 			drop_backup(base, backup);
-		else if (htable_backup_is_complete(backup) &&
-				 (newer++ < KEPT_BACKUPS || start->keeps_log_until > now ||
-				  (keeps_log_since != 0 && start->logged_at > keeps_log_since)))
-			horizon = start->position;
+		else if (start->kind == HTABLE_EVENT_MOVE)
+			older_moves = lappend(older_moves, backup);
+		else if (backup->end != NULL)
+		{
+			older_moves = NIL;
+			if (newer++ < KEPT_BACKUPS || start->keeps_log_until > now ||
+				(keeps_log_since != 0 && start->logged_at > keeps_log_since))
+				horizon = start->position;
+		}
 	}
+	foreach(lc, older_moves)
+		drop_backup(base, lfirst(lc));
 	return horizon;
 }
 
@@ -566,7 +553,9 @@ htable_backup(PG_FUNCTION_ARGS)
 	htable_refuse_if_read_only(PROCEDURE_NAME);
 	htable_procedure_begin(fcinfo, PROCEDURE_NAME);
 	htable_backup_lock(true);
+	PushActiveSnapshot(GetTransactionSnapshot());
 	tables = begin_backup(&start, get_func_namespace(fcinfo->flinfo->fn_oid));
+	PopActiveSnapshot();
 	htable_procedure_commit();
 	htable_progress_begin("taking snapshots");
 	foreach(lc, tables)

@@ -6,6 +6,7 @@
  * so a restore that fails or is killed leaves the database as it was, and can be repeated.
  */
 #include "backup.h"
+#include "fdw/mirror/mirror.h"
 
 #include "access/table.h"
 #include "access/xact.h"
@@ -30,6 +31,7 @@ typedef struct Restore
 	const char *backup_name;	/* NULL means the newest. */
 	bool		allows_gaps;
 	bool		forces;
+	bool		is_copy;		/* The tables that are not restored belong to another database. */
 	uint32		salt;			/* Turns the IDs of the original's indexes into new ones. */
 	List	   *tables;			/* HtableBackupTables */
 	Snapshot	snapshot;
@@ -96,7 +98,10 @@ choose_backup(const Restore *restore, const HtableBackupSurvey *survey, const Ht
 				 last == NULL ? errmsg("this database has no backup of HBase tables") :
 				 errmsg("backup \"%s\" does not exist", restore->backup_name),
 				 last == NULL ? errdetail("It is older than the first backup, or was copied without the rows of schema "
-										  HTABLE_BACKUP_SCHEMA ".") : errhint("The view htable_backups lists the backups.")));
+										  HTABLE_BACKUP_SCHEMA ".") : 0,
+				 last == NULL ? errhint("To use a copy of the schema, point its foreign servers to another cluster, and "
+										"run SELECT htable_backup_take_over().") :
+				 errhint("The view htable_backups lists the backups.")));
 	return chosen;
 }
 
@@ -345,52 +350,6 @@ rebuild_indexes(const HtableBackupTable *table)
 	}
 }
 
-static bool
-restore_tables(void *arg)
-{
-	const Restore *restore = arg;
-	ListCell   *lc;
-
-	htable_progress_begin("cloning snapshots");
-	htable_restore_drop_clones();
-	foreach(lc, restore->tables)
-	{
-		if (((HtableBackupTable *) lfirst(lc))->source != NULL)
-			clone_table(restore, lfirst(lc));
-	}
-	htable_restore_replay(restore->tables, restore->snapshot);
-	htable_progress_begin("building indexes");
-	foreach(lc, restore->tables)
-		rebuild_indexes(lfirst(lc));
-	return true;
-}
-
-static bool
-drop_clones(void *unused)
-{
-	htable_restore_drop_clones();
-	return true;
-}
-
-/* A table that exists after all is that of a concurrent restore into the same namespace. */
-static void
-restore_tables_or_clean_up(Restore *restore)
-{
-	ErrorData  *error = htable_attempt(restore_tables, restore, true);
-	const ErrorData *failure;
-
-	if (error == NULL)
-		return;
-	if (error->sqlerrcode == ERRCODE_DUPLICATE_TABLE)
-		htable_restore_end_clone();
-	if ((failure = htable_attempt(drop_clones, NULL, true)) != NULL)
-		ereport(WARNING,
-				(errmsg("could not drop the HBase tables that the restore has created"),
-				 errdetail_internal("%s", htable_redo_error_text(failure)),
-				 errhint("The next call of htable_restore in this database drops them.")));
-	ReThrowError(error);
-}
-
 /* ---- the rest of the database ---- */
 
 /* A table that is not restored stays with the original, and so stays fenced, unless this is the original. */
@@ -472,7 +431,7 @@ warn_of_doubtful_tables(const List *tables, bool is_copy)
 }
 
 static void
-warn_of_shared_state(const List *tables, Oid extension_schema)
+warn_of_shared_state(const List *tables)
 {
 	List	   *shared = htable_query_oids(PG_CATALOG_NAMESPACE, "SELECT oid FROM pg_class WHERE relkind = 'f' "
 										   "AND relpersistence <> 't' AND relnamespace <> $1 ORDER BY 1");
@@ -492,10 +451,60 @@ warn_of_shared_state(const List *tables, Oid extension_schema)
 				(errmsg("foreign tables that are not exclusive still write the original's HBase tables"),
 				 errdetail("They are: %s.", names->data + 2),
 				 errhint("In a copy for tests, give them the option updatable 'false'.")));
-	if (htable_query(InvalidOid, psprintf("SELECT 1 FROM %s.htable_mirrors() LIMIT 1",
-										  quote_identifier(get_namespace_name(extension_schema)))) != NIL)
+	if (htable_mirrors_with_both_tables() != NIL)
 		ereport(WARNING,
 				(errmsg("mirrors do not follow the restored tables"), errhint("End them, and create them again.")));
+}
+
+/* ---- the procedure ---- */
+
+static bool
+restore_tables(void *arg)
+{
+	const Restore *restore = arg;
+	ListCell   *lc;
+
+	htable_progress_begin("cloning snapshots");
+	htable_restore_drop_clones();
+	foreach(lc, restore->tables)
+	{
+		if (((HtableBackupTable *) lfirst(lc))->source != NULL)
+			clone_table(restore, lfirst(lc));
+	}
+	htable_restore_replay(restore->tables, restore->snapshot);
+	htable_progress_begin("building indexes");
+	foreach(lc, restore->tables)
+		rebuild_indexes(lfirst(lc));
+	warn_of_doubtful_tables(restore->tables, restore->is_copy);
+	warn_of_shared_state(restore->tables);
+	htable_backup_drop_tables();
+	return true;
+}
+
+static bool
+drop_clones(void *unused)
+{
+	htable_restore_drop_clones();
+	return true;
+}
+
+/* A table that exists after all is that of a concurrent restore into the same namespace. */
+static void
+restore_tables_or_clean_up(Restore *restore)
+{
+	ErrorData  *error = htable_attempt(restore_tables, restore, true);
+	const ErrorData *failure;
+
+	if (error == NULL)
+		return;
+	if (error->sqlerrcode == ERRCODE_DUPLICATE_TABLE)
+		htable_restore_end_clone();
+	if ((failure = htable_attempt(drop_clones, NULL, true)) != NULL)
+		ereport(WARNING,
+				(errmsg("could not drop the HBase tables that the restore has created"),
+				 errdetail_internal("%s", htable_redo_error_text(failure)),
+				 errhint("The next call of htable_restore in this database drops them.")));
+	ReThrowError(error);
 }
 
 static Restore
@@ -520,13 +529,12 @@ Datum
 htable_restore(PG_FUNCTION_ARGS)
 {
 	Restore		restore = parse_arguments(fcinfo);
-	bool		is_copy;
 	int			level;
 
 	htable_backup_check_caller(PROCEDURE_NAME);
 	htable_procedure_begin(fcinfo, PROCEDURE_NAME);
 	htable_backup_lock(true);
-	is_copy = restore.forces || htable_why_database_is_fenced(false) != NULL;
+	restore.is_copy = restore.forces || htable_why_database_is_fenced(false) != NULL;
 	for (plan_restore(&restore); fence_lost_tables(restore.tables); plan_restore(&restore))
 	{
 		UnregisterSnapshot(restore.snapshot);
@@ -536,14 +544,11 @@ htable_restore(PG_FUNCTION_ARGS)
 	htable_waive_budget();
 	PushActiveSnapshot(GetLatestSnapshot());
 	/* These two steps lift the fence for this transaction, which may create tables under the original's names. */
-	remove_identities(restore.tables, is_copy);
+	remove_identities(restore.tables, restore.is_copy);
 	(void) htable_backup_begin_epoch();
 	forget_unsent_commits(restore.tables, true);
 	restore_tables_or_clean_up(&restore);
 	UnregisterSnapshot(restore.snapshot);
-	warn_of_doubtful_tables(restore.tables, is_copy);
-	warn_of_shared_state(restore.tables, get_func_namespace(fcinfo->flinfo->fn_oid));
-	htable_backup_drop_tables();
 	forget_unsent_commits(restore.tables, false);
 	PopActiveSnapshot();
 	AtEOXact_GUC(false, level);

@@ -3,7 +3,8 @@
  *		Creates the HBase tables of a restore, and tells those that a failed restore has left from all others.
  *
  * An event that survives any failure precedes each clone, and the clone then gets the event's time as an attribute.
- * HBase cannot set that at once, so a table without it counts as a leftover only while its event is the last one.
+ * HBase cannot set that at once.  So a table without it counts as a leftover while its event is the last one, and if it
+ * has a region that is older than the event, as only a clone can.
  */
 #include "backup.h"
 
@@ -19,7 +20,7 @@ static TimestampTz
 record_clone(const char *server_name, const char *name)
 {
 	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
-	HtableBackupEvent event = htable_backup_own_event(base, HTABLE_EVENT_CLONE, htable_backup_last_epoch(base));
+	HtableBackupEvent event = htable_backup_own_event(base, HTABLE_EVENT_CLONE, 0);
 
 	event.server_name = server_name;
 	event.table_name = name;
@@ -70,9 +71,19 @@ own_clones(void)
 	return clones;
 }
 
+/* The master may still be creating the table, and lists its regions only afterwards. */
+static bool
+has_older_region(HtableConnection *connection, const HtableBackupEvent *event)
+{
+	rc_error	ignored;
+
+	(void) htable_locate_table(connection, event->table_name, NULL, &ignored);
+	return htable_oldest_region_time(connection, event->table_name) < htable_instant_floor(event->logged_at);
+}
+
 /* A snapshot of a table that was itself restored has an older attribute. */
 static bool
-is_leftover(const List *clones, const char *name, const char *attribute)
+is_leftover(HtableConnection *connection, const List *clones, const char *name, const char *attribute)
 {
 	TimestampTz time = strtoi64(attribute, NULL, 10);
 	const ListCell *lc;
@@ -82,7 +93,8 @@ is_leftover(const List *clones, const char *name, const char *attribute)
 		const HtableBackupEvent *event = lfirst(lc);
 
 		if (event->table_name != NULL && strcmp(event->table_name, name) == 0 &&
-			(time == event->logged_at || (time < event->logged_at && event == llast(clones))))
+			(time == event->logged_at ||
+			 (time < event->logged_at && event == llast(clones) && has_older_region(connection, event))))
 			return true;
 	}
 	return false;
@@ -93,7 +105,7 @@ htable_restore_check_name_is_free(HtableConnection *connection, const char *name
 {
 	const char *attribute = htable_family_attribute(connection, name, RESTORE_ATTRIBUTE, false);
 
-	if (attribute != NULL && !is_leftover(own_clones(), name, attribute))
+	if (attribute != NULL && !is_leftover(connection, own_clones(), name, attribute))
 		ereport(ERROR,
 				(errcode(ERRCODE_DUPLICATE_TABLE),
 				 errmsg("HBase table \"%s\" already exists", htable_host_text(name)),
@@ -114,21 +126,18 @@ htable_restore_drop_clones(void)
 			get_foreign_server_oid(event->server_name, true) : InvalidOid;
 		HtableConnection *connection;
 		const char *attribute;
-		rc_error	ignored;
 
 		if (!OidIsValid(serverid))
 			continue;
 		connection = htable_backup_connect(serverid);
 		attribute = htable_family_attribute(connection, event->table_name, RESTORE_ATTRIBUTE, false);
-		if (attribute != NULL && !is_leftover(clones, event->table_name, attribute))
+		if (attribute != NULL && !is_leftover(connection, clones, event->table_name, attribute))
 			continue;
 		/* The table of a canceled index build may have appeared after the last attempt to clean up. */
 		if (!htable_is_index_table_name(event->table_name))
 			htable_drop_unused_indexes_of(connection, event->table_name);
 		if (attribute == NULL)
 			continue;
-		/* The master may still be creating the table, and lets nobody disable it until then. */
-		(void) htable_locate_table(connection, event->table_name, NULL, &ignored);
 		htable_ddl_drop_table(connection, event->table_name, true);
 		if (event == llast(clones))
 			htable_restore_end_clone();

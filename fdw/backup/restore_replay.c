@@ -50,7 +50,7 @@ parse_action(rc_bytes *packed, int max_cells)
 	rc_redo_space space = {palloc_array(rc_mutation, max_cells), palloc_array(rc_cell, max_cells), max_cells};
 	rc_action	action;
 
-	if (!rc_redo_next_action(packed, &space, &action))
+	if (!rc_redo_next_action(packed, &space, &action) || action.nmutations == 0)
 		ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED), errmsg("a row of " HTABLE_BACKUP_SCHEMA ".log is damaged")));
 	return action;
 }
@@ -257,7 +257,7 @@ htable_restore_replay(const List *tables, Snapshot snapshot)
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw replay",
 																	   ALLOCSET_DEFAULT_SIZES));
 	MemoryContext own = CurrentMemoryContext;
-	Relation	log = htable_backup_try_open(HTABLE_BACKUP_LOG, AccessShareLock, &(const char *) {NULL});
+	Relation	log = htable_backup_try_open(HTABLE_BACKUP_LOG, AccessShareLock, NULL);
 	Replay		replay = {
 		tables, tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid, false,
 									  maintenance_work_mem, NULL, TUPLESORT_NONE),

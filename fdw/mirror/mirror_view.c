@@ -90,10 +90,13 @@ changes_can_reach_mirror(const MirrorStatus *status)
 {
 	if (!status->has_workers)
 		return true;
+	/* Without a mirror database, the workers' shared memory does not exist. */
+	if (!worker_runs_in_this_database(HTABLE_RECEIVER))
+		return false;
 	for (int trouble = 0; trouble <= HTABLE_TROUBLE_DISABLED; trouble++)
 		if (htable_mirror_problem_get(trouble) != NULL)
 			return false;
-	return worker_runs_in_this_database(HTABLE_RECEIVER) && status->mirror->warning == NULL;
+	return status->mirror->warning == NULL;
 }
 
 /*

@@ -4,7 +4,8 @@
  *
  * A statement checks the identity of its own foreign table, which every kind of copy carries, and which costs other
  * tables nothing.  Changes that name only an HBase table search all identities, and then htable_backup.base, since the
- * copy may have dropped the foreign table.
+ * copy may have dropped the foreign table.  A copy cannot know the tables that the original has made since, so it
+ * creates, drops and alters none at all.
  */
 #include "backup_log.h"
 
@@ -39,7 +40,7 @@ HtableBackupIdentity
 htable_identity_make(Oid relid, int32 epoch, uint64 cluster, const char *table_name)
 {
 	return (HtableBackupIdentity) {
-		GetSystemIdentifier(), MyDatabaseId, relid, Max(htable_instant_now(), htable_redo_inherits_before()), epoch,
+		GetSystemIdentifier(), MyDatabaseId, relid, Max(htable_instant_now(), htable_directory_copied_at()), epoch,
 		GetWALInsertionTimeLine(), cluster, hash_name(table_name)
 	};
 }
@@ -84,7 +85,6 @@ const char *
 htable_why_identity_is_fenced(const char *text, Oid relid, bool if_promoted)
 {
 	HtableBackupIdentity identity = htable_identity_read(text);
-	bool		is_standby = RecoveryInProgress();
 
 	if (!OidIsValid(identity.relation))
 		return "The foreign table was declared in a copy, or htable_restore has not restored it.";
@@ -94,11 +94,12 @@ htable_why_identity_is_fenced(const char *text, Oid relid, bool if_promoted)
 		return "The database has been made from a template or a dump.";
 	if (identity.relation != relid)
 		return "The table has been created anew, as pg_restore does.";
-	if (is_standby && is_in_archive_recovery())
+	if (RecoveryInProgress() && is_in_archive_recovery())
 		return "The server is being recovered from a backup.";
-	if ((!is_standby || if_promoted) && identity.time < htable_redo_inherits_before())
-		return is_standby ? "The standby has not streamed from its primary, and so counts as a copy once it is promoted." :
-			"The data directory has been copied, moved or restored.";
+	if (identity.time < htable_directory_copied_at())
+		return "The data directory has been copied, moved or restored.";
+	if (if_promoted && identity.time < htable_redo_inherits_before())
+		return "The standby has not streamed from its primary, and so counts as a copy once it is promoted.";
 	return NULL;
 }
 
@@ -113,6 +114,36 @@ htable_identity_of_events(const List *events)
 			return event->identity;
 	}
 	return NULL;
+}
+
+static bool
+is_own(const HtableIndexedTable *table)
+{
+	return htable_why_identity_is_fenced(table->backup_identity, table->relid, false) == NULL;
+}
+
+/* A dump of the schema has the table without rows.  If a superuser has emptied it, the foreign tables show that. */
+const char *
+htable_why_base_is_fenced(bool if_promoted)
+{
+	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL);
+	const char *identity;
+	Oid			relid;
+	ListCell   *lc;
+
+	if (base == NULL)
+		return NULL;
+	identity = htable_identity_of_events(htable_backup_events(base, NULL));
+	relid = RelationGetRelid(base);
+	table_close(base, AccessShareLock);
+	if (identity != NULL)
+		return htable_why_identity_is_fenced(identity, relid, if_promoted);
+	foreach(lc, htable_marked_tables())
+	{
+		if (is_own(lfirst(lc)))
+			return NULL;
+	}
+	return "The database has been restored from a dump without the rows of schema " HTABLE_BACKUP_SCHEMA ".";
 }
 
 /* ---- HBase tables ---- */
@@ -147,7 +178,7 @@ marked_tables_named(const char *table_name)
 
 		if (strcmp(table.table_name, table_name) != 0)
 			continue;
-		table.backup_identity = pstrdup(table.backup_identity);
+		table = (HtableIndexedTable) {table.relid, table.serverid,.backup_identity = pstrdup(table.backup_identity)};
 		found = lappend(found, memcpy(palloc_object(HtableIndexedTable), &table, sizeof(table)));
 	}
 	return found;
@@ -180,8 +211,7 @@ htable_backup_has_table(Oid serverid, const char *table_name, HtableBackupIdenti
 	{
 		const HtableIndexedTable *table = lfirst(lc);
 
-		if (best.cluster == 0 && htable_why_identity_is_fenced(table->backup_identity, table->relid, false) == NULL &&
-			may_be_on_server(table, serverid))
+		if (best.cluster == 0 && is_own(table) && may_be_on_server(table, serverid))
 			best = htable_identity_read(table->backup_identity);
 	}
 	if (identity != NULL)
@@ -192,15 +222,14 @@ htable_backup_has_table(Oid serverid, const char *table_name, HtableBackupIdenti
 static const char *
 why_former_table_is_fenced(Oid serverid, const char *table_name)
 {
-	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, &(const char *) {NULL});
+	const char *reason = htable_why_base_is_fenced(false);
+	Relation	base = reason != NULL ? htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock) : NULL;
 	List	   *events = base != NULL ? htable_backup_events(base, SnapshotSelf) : NIL;
-	const char *identity = htable_identity_of_events(events);
-	const char *reason = identity != NULL ? htable_why_identity_is_fenced(identity, RelationGetRelid(base), false) : NULL;
 	ListCell   *lc;
 
 	if (base != NULL)
 		table_close(base, AccessShareLock);
-	foreach(lc, reason != NULL ? events : NIL)
+	foreach(lc, events)
 	{
 		const HtableBackupEvent *event = lfirst(lc);
 
@@ -223,9 +252,11 @@ htable_why_table_is_fenced(Oid serverid, const char *table_name)
 	foreach(lc, marked_tables_named(table_name))
 	{
 		const HtableIndexedTable *table = lfirst(lc);
+		const char *name = get_rel_name(table->relid);
 
-		if (get_rel_persistence(table->relid) != RELPERSISTENCE_TEMP && may_be_on_server(table, serverid))
-			return psprintf("Foreign table \"%s\" is fenced. %s", get_rel_name(table->relid),
+		if (name != NULL && htable_identity_read(table->backup_identity).system != 0 &&
+			get_rel_persistence(table->relid) != RELPERSISTENCE_TEMP && may_be_on_server(table, serverid))
+			return psprintf("Foreign table \"%s\" is fenced. %s", name,
 							htable_why_identity_is_fenced(table->backup_identity, table->relid, false));
 	}
 	return why_former_table_is_fenced(serverid, table_name);
@@ -261,12 +292,12 @@ htable_fence_statement(const HtableMapping *mapping, bool writes)
 	static TimestampTz warned_in = 0;
 	const char *reason;
 
-	if (likely(mapping->options->backup_identity == NULL) || IsParallelWorker() ||
+	if (likely(mapping->options->backup_identity == NULL) ||
 		(reason = htable_why_identity_is_fenced(mapping->options->backup_identity, mapping->relid, false)) == NULL)
 		return;
 	if (writes || !htable_is_read_only())
 		report_fence(ERROR, mapping->table_name, reason);
-	if (warned_in != GetCurrentStatementStartTimestamp())
+	if (warned_in != GetCurrentStatementStartTimestamp() && !IsParallelWorker())
 		report_fence(WARNING, mapping->table_name, psprintf("%s The statement reads the original's present rows.",
 															reason));
 	warned_in = GetCurrentStatementStartTimestamp();

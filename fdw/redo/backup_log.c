@@ -17,7 +17,7 @@ PG_FUNCTION_INFO_V1(htable_guard_backup_table);
 static Relation
 open_for_table(HtableBackupRelation which, Oid serverid, const char *table_name)
 {
-	Relation	table = htable_backup_try_open(which, RowExclusiveLock, &(const char *) {NULL});
+	Relation	table = htable_backup_try_open(which, RowExclusiveLock, NULL);
 
 	return table != NULL || !htable_backup_has_table(serverid, table_name, NULL) ? table :
 		htable_backup_open(which, RowExclusiveLock);
@@ -106,8 +106,9 @@ log_gap_after_failover(Oid serverid, const char *table_name, HtableBackupIdentit
 		}, false);
 }
 
-void
-htable_backup_log_truncation(Oid serverid, const char *table_name, HtableEventKind kind)
+/* Returns the place of the stored event, which is invalid if the table is not in the backup. */
+static ItemPointerData
+log_event(Oid serverid, const char *table_name, HtableEventKind kind, const char *what)
 {
 	HtableBackupIdentity identity;
 	HtableBackupEvent event;
@@ -115,14 +116,44 @@ htable_backup_log_truncation(Oid serverid, const char *table_name, HtableEventKi
 
 	if (!htable_backup_has_table(serverid, table_name, &identity) ||
 		(base = open_for_table(HTABLE_BACKUP_BASE, serverid, table_name)) == NULL)
-		return;
-	event = event_of_table(serverid, table_name, identity,
-						   kind == HTABLE_EVENT_ATTEMPT ? "a TRUNCATE has failed or was rolled back" : NULL);
-	event.kind = event.cluster != 0 || kind == HTABLE_EVENT_ATTEMPT ? kind : HTABLE_EVENT_GAP;
+		return (ItemPointerData) {0};
+	event = event_of_table(serverid, table_name, identity, what);
+	event.kind = kind == HTABLE_EVENT_TRUNCATE && event.cluster == 0 ? HTABLE_EVENT_GAP : kind;
 	if (event.kind == HTABLE_EVENT_GAP)
 		event.gap = "it was truncated on another cluster";
 	htable_event_insert(base, &event, kind == HTABLE_EVENT_ATTEMPT);
 	table_close(base, NoLock);
+	return event.tid;
+}
+
+/* HBase completes a change even if this session fails meanwhile.  One that it has refused at once leaves no event. */
+void
+htable_backup_log_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change,
+						 void *what)
+{
+	Oid			serverid = htable_session_server(connection);
+	ItemPointerData attempt = change->gap == NULL ? (ItemPointerData) {0} :
+		log_event(serverid, table_name, HTABLE_EVENT_ATTEMPT, change->gap);
+	Relation	base = ItemPointerIsValid(&attempt) ? htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock) : NULL;
+
+	PG_TRY();
+	{
+		htable_master_change(connection, table_name, change, what);
+	}
+	PG_CATCH();
+	{
+		if (base != NULL && !htable_session_transaction_has_written())
+			htable_remove_tuple(base, &attempt);
+		PG_RE_THROW();
+	}
+	PG_END_TRY();
+	if (base != NULL)
+		table_close(base, NoLock);
+	/* Only TRUNCATE locks the table.  During any other change a backup may have begun, which needs its own event. */
+	if (change == &htable_truncation)
+		(void) log_event(serverid, table_name, HTABLE_EVENT_TRUNCATE, NULL);
+	else if (change->gap != NULL)
+		htable_backup_log_gap(serverid, table_name, change->gap, true);
 }
 
 /* COMMIT holds its row locks, so the position in the WAL orders the changes of each row. */
@@ -162,7 +193,7 @@ htable_guard_backup_table(PG_FUNCTION_ARGS)
 				 errmsg("%s can only be called by a trigger", "htable_guard_backup_table()")));
 	if (TRIGGER_FIRED_FOR_ROW(trigger->tg_event))
 		return PointerGetDatum(IsLogicalWorker() ? NULL : trigger->tg_trigtuple);
-	base = htable_backup_try_open(HTABLE_BACKUP_BASE, RowExclusiveLock, &(const char *) {NULL});
+	base = htable_backup_try_open(HTABLE_BACKUP_BASE, RowExclusiveLock, NULL);
 	if (base != NULL && RelationGetNamespace(base) == RelationGetNamespace(trigger->tg_relation))
 		log_gap(base, (HtableBackupEvent) {.gap = "a statement has changed the tables of " HTABLE_BACKUP_SCHEMA}, false);
 	else if (base != NULL)

@@ -81,16 +81,17 @@ typedef struct HtableBackupEvent
 	const char *snapshot;
 	const char *gap;			/* What has happened, as a clause such as "it was loaded in bulk". */
 	const char *identity;		/* That of htable_backup.base, in backups, take-overs and clones. */
+	FullTransactionId xid;		/* The transaction or subtransaction that has stored it. */
 	ItemPointerData tid;
 } HtableBackupEvent;
 
-/* Opens one of the tables.  If it is missing or cannot be trusted, returns NULL and sets *obstacle. */
+/* Opens one of the tables.  If it is missing or cannot be trusted, returns NULL and sets a given *obstacle. */
 extern Relation htable_backup_try_open(HtableBackupRelation which, LOCKMODE mode, const char **obstacle);
 
 /* Likewise, but raises 55000. */
 extern Relation htable_backup_open(HtableBackupRelation which, LOCKMODE mode);
 
-/* Creates the schema and the tables that are missing.  Returns false if none was. */
+/* Creates the schema, tables and triggers that are missing.  Returns whether it has created a table. */
 extern bool htable_backup_create_tables(Oid extension_schema);
 
 extern void htable_log_insert(Relation log, const HtableLogRecord *record);
@@ -99,7 +100,7 @@ extern void htable_log_insert(Relation log, const HtableLogRecord *record);
 extern void htable_log_scan(Relation log, Snapshot snapshot, bool reads_actions,
 							void (*visit) (const HtableLogRecord *record, void *arg), void *arg);
 
-/* Stores an event, and sets its time.  One that `survives_abort` is visible at once, and flushed. */
+/* Stores an event, and sets its time, xid and tid.  One that `survives_abort` is visible at once, and flushed. */
 extern void htable_event_insert(Relation base, HtableBackupEvent *event, bool survives_abort);
 
 /* Returns the events in their order.  With a NULL snapshot it returns the newest state, without snapshots. */
@@ -110,7 +111,7 @@ extern List *htable_backup_events(Relation base, Snapshot snapshot);
 /* The parsed option backup_identity. */
 typedef struct HtableBackupIdentity
 {
-	uint64		system;
+	uint64		system;			/* 0 if an ordinary role has written the identity. */
 	Oid			database;
 	Oid			relation;		/* InvalidOid fits no table. */
 	int64		time;			/* In ms since 1970.  A data directory that was made later is a copy. */
@@ -133,6 +134,9 @@ extern const char *htable_why_identity_is_fenced(const char *text, Oid relid, bo
 
 /* Returns the newest identity of the database among the events, or NULL. */
 extern const char *htable_identity_of_events(const List *events);
+
+/* Returns why htable_backup.base is that of another database, or NULL.  Only a superuser can influence that. */
+extern const char *htable_why_base_is_fenced(bool if_promoted);
 
 /* Returns the ID of a foreign server's cluster, or 0.  It connects only if no session knows the ID. */
 extern uint64 htable_backup_cluster_of(Oid serverid);
@@ -161,7 +165,8 @@ extern void htable_backup_log_actions(HtableConnection *connection, HtableLogRec
  */
 extern void htable_backup_log_gap(Oid serverid, const char *table_name, const char *what, bool is_immediate);
 
-/* Logs the ATTEMPT before a truncation, or the TRUNCATE after it. */
-extern void htable_backup_log_truncation(Oid serverid, const char *table_name, HtableEventKind kind);
+/* Runs htable_master_change, and logs the truncation or the gap. */
+extern void htable_backup_log_change(HtableConnection *connection, const char *table_name,
+									 const HtableTableChange *change, void *what);
 
 #endif							/* HTABLE_BACKUP_LOG_H */

@@ -16,12 +16,14 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "port/pg_crc32c.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/pg_lsn.h"
+#include "utils/regproc.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 #include "utils/xid8.h"
@@ -35,7 +37,7 @@ enum
 enum
 {
 	BASE_KIND, BASE_FORMAT, BASE_EPOCH, BASE_LSN, BASE_LOGGED_AT, BASE_EXPIRES_AT, BASE_KEEPS_LOG_UNTIL, BASE_CLUSTER,
-	BASE_BACKUP, BASE_SERVER_NAME, BASE_TABLE_NAME, BASE_SNAPSHOT, BASE_GAP, BASE_IDENTITY, BASE_COLUMNS
+	BASE_BACKUP, BASE_SERVER_NAME, BASE_TABLE_NAME, BASE_SNAPSHOT, BASE_GAP, BASE_IDENTITY, BASE_XID, BASE_COLUMNS
 };
 
 static const struct
@@ -57,7 +59,7 @@ static const struct
 			{"kind", TEXTOID}, {"format", INT2OID}, {"epoch", INT4OID}, {"lsn", LSNOID}, {"logged_at", TIMESTAMPTZOID},
 			{"expires_at", TIMESTAMPTZOID}, {"keeps_log_until", TIMESTAMPTZOID}, {"cluster", INT8OID},
 			{"backup", TEXTOID}, {"server_name", TEXTOID}, {"table_name", TEXTOID}, {"snapshot", TEXTOID},
-			{"gap", TEXTOID}, {"identity", TEXTOID}
+			{"gap", TEXTOID}, {"identity", TEXTOID}, {"xid", XID8OID}
 	}},
 };
 
@@ -99,7 +101,8 @@ htable_backup_try_open(HtableBackupRelation which, LOCKMODE mode, const char **o
 		return table;
 	if (table != NULL)
 		relation_close(table, mode);
-	*obstacle = psprintf("Table " HTABLE_BACKUP_SCHEMA ".%s %s.", layouts[which].name, fault);
+	if (obstacle != NULL)
+		*obstacle = psprintf("Table " HTABLE_BACKUP_SCHEMA ".%s %s.", layouts[which].name, fault);
 	return NULL;
 }
 
@@ -131,42 +134,67 @@ revoke_all(const char *object, Oid oid, const char *acl_query)
 		htable_query(InvalidOid, psprintf("REVOKE ALL ON %s FROM %s", object, (char *) lfirst(lc)));
 }
 
-/* A DBA may change expires_at.  Statistics would show the logged values, and need not be computed. */
+/* Statistics would show the logged values, and need not be computed. */
 static void
-create_table(HtableBackupRelation which, Oid schema, const char *guard)
+create_table(HtableBackupRelation which, Oid schema)
 {
 	const char *name = psprintf(HTABLE_BACKUP_SCHEMA ".%s", layouts[which].name);
 	StringInfo	columns = makeStringInfo();
-	StringInfo	guarded = makeStringInfo();
 
 	for (int i = 0; i < layouts[which].ncolumns; i++)
-	{
 		appendStringInfo(columns, ", %s %s", layouts[which].columns[i].name,
 						 format_type_be_qualified(layouts[which].columns[i].type));
-		if (which == HTABLE_BACKUP_LOG || i != BASE_EXPIRES_AT)
-			appendStringInfo(guarded, ", %s", layouts[which].columns[i].name);
-	}
 	htable_query(InvalidOid, psprintf("CREATE TABLE %s (%s) USING heap WITH (toast_tuple_target = 8000)", name,
 									  columns->data + 1));
 	htable_query(InvalidOid, psprintf("ALTER TABLE %1$s REPLICA IDENTITY NOTHING%2$s;"
-									  "COMMENT ON TABLE %1$s IS 'internal to htable_fdw; see the view htable_backups';"
-									  "CREATE TRIGGER log_gap AFTER DELETE OR UPDATE OF %3$s ON %1$s "
-									  "EXECUTE FUNCTION %4$s();"
-									  "CREATE TRIGGER skip_subscription BEFORE INSERT ON %1$s FOR EACH ROW "
-									  "EXECUTE FUNCTION %4$s();"
-									  "ALTER TABLE %1$s ENABLE ALWAYS TRIGGER log_gap, "
-									  "ENABLE REPLICA TRIGGER skip_subscription", name,
-									  which == HTABLE_BACKUP_LOG ?
-									  ", ALTER items SET STORAGE EXTERNAL, ALTER items SET STATISTICS 0" : "",
-									  guarded->data + 1, guard));
+									  "COMMENT ON TABLE %1$s IS 'internal to htable_fdw; see the view htable_backups'",
+									  name, which == HTABLE_BACKUP_LOG ?
+									  ", ALTER items SET STORAGE EXTERNAL, ALTER items SET STATISTICS 0" : ""));
 	revoke_all(name, get_relname_relid(layouts[which].name, schema), "SELECT relacl FROM pg_class WHERE oid = $1");
+}
+
+static bool
+has_triggers(Oid relid, Oid guard)
+{
+	return list_length(htable_query(relid, psprintf("SELECT 1 FROM pg_trigger WHERE tgrelid = $1 AND tgfoid = %u "
+													"AND tgname IN ('log_gap', 'skip_subscription')", guard))) == 2;
+}
+
+/*
+ * A DBA may change expires_at.  The statements name the function, and the owner of its schema could put another in its
+ * place meanwhile, so the result is checked.
+ */
+static void
+create_missing_triggers(HtableBackupRelation which, Oid relid, Oid guard)
+{
+	StringInfo	guarded = makeStringInfo();
+
+	if (has_triggers(relid, guard))
+		return;
+	for (int i = 0; i < layouts[which].ncolumns; i++)
+	{
+		if (which == HTABLE_BACKUP_LOG || i != BASE_EXPIRES_AT)
+			appendStringInfo(guarded, ", %s", layouts[which].columns[i].name);
+	}
+	htable_query(InvalidOid, psprintf("CREATE OR REPLACE TRIGGER log_gap AFTER DELETE OR UPDATE OF %2$s ON %1$s "
+									  "EXECUTE FUNCTION %3$s;"
+									  "CREATE OR REPLACE TRIGGER skip_subscription BEFORE INSERT ON %1$s FOR EACH ROW "
+									  "EXECUTE FUNCTION %3$s;"
+									  "ALTER TABLE %1$s ENABLE ALWAYS TRIGGER log_gap, "
+									  "ENABLE REPLICA TRIGGER skip_subscription",
+									  psprintf(HTABLE_BACKUP_SCHEMA ".%s", layouts[which].name), guarded->data + 1,
+									  format_procedure_qualified(guard)));
+	if (!has_triggers(relid, guard))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE), errmsg("the schema of htable_fdw has been renamed concurrently")));
 }
 
 /* The bootstrap superuser owns all, since only that role cannot cease to be a superuser. */
 bool
 htable_backup_create_tables(Oid extension_schema)
 {
-	const char *guard = quote_qualified_identifier(get_namespace_name(extension_schema), "htable_guard_backup_table");
+	Oid			guard = GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum("htable_guard_backup_table"),
+										PointerGetDatum(buildoidvector(NULL, 0)), ObjectIdGetDatum(extension_schema));
 	Oid			schema = get_namespace_oid(HTABLE_BACKUP_SCHEMA, true);
 	bool		has_created = false;
 	Oid			caller;
@@ -184,10 +212,11 @@ htable_backup_create_tables(Oid extension_schema)
 	{
 		if (is_schema_of_superuser(schema) && !OidIsValid(get_relname_relid(layouts[which].name, schema)))
 		{
-			create_table(which, schema, guard);
+			create_table(which, schema);
 			has_created = true;
 		}
 		relation_close(htable_backup_open(which, AccessShareLock), NoLock);
+		create_missing_triggers(which, get_relname_relid(layouts[which].name, schema), guard);
 	}
 	SetUserIdAndSecContext(caller, security);
 	return has_created;
@@ -325,6 +354,7 @@ htable_event_insert(Relation base, HtableBackupEvent *event, bool survives_abort
 	set_text(&row, BASE_SNAPSHOT, event->snapshot, false);
 	set_text(&row, BASE_GAP, event->gap, false);
 	set_text(&row, BASE_IDENTITY, event->identity, false);
+	row.values[BASE_XID] = FullTransactionIdGetDatum(event->xid = GetCurrentFullTransactionId());
 	/* A frozen row is visible to all, whatever becomes of its transaction. */
 	event->tid = htable_insert_unpublished(base, row.values, row.nulls, survives_abort ? HEAP_INSERT_FROZEN : 0);
 	if (survives_abort)
@@ -359,7 +389,8 @@ event_of_row(const Row *row, HtableEventKind kind, ItemPointerData tid)
 		DatumGetTimestampTz(row->values[BASE_LOGGED_AT]), DatumGetTimestampTz(row->values[BASE_EXPIRES_AT]),
 		DatumGetTimestampTz(row->values[BASE_KEEPS_LOG_UNTIL]), DatumGetUInt64(row->values[BASE_CLUSTER]),
 		get_text(row, BASE_BACKUP, false), get_text(row, BASE_SERVER_NAME, false), get_text(row, BASE_TABLE_NAME, true),
-		get_text(row, BASE_SNAPSHOT, false), get_text(row, BASE_GAP, false), get_text(row, BASE_IDENTITY, false), tid
+		get_text(row, BASE_SNAPSHOT, false), get_text(row, BASE_GAP, false), get_text(row, BASE_IDENTITY, false),
+		DatumGetFullTransactionId(row->values[BASE_XID]), tid
 	};
 	return event;
 }

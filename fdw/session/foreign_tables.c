@@ -170,8 +170,8 @@ list_indexed_tables(Snapshot snapshot)
 		definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
 										HTABLE_INDEX_DEFINITIONS);
 		is_exclusive = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
-		identity = snapshot == SnapshotAny ? NULL :
-			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, HTABLE_BACKUP_IDENTITY);
+		identity = snapshot == SnapshotAny && SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(form->ftrelid)) ?
+			NULL : option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, HTABLE_BACKUP_IDENTITY);
 		if (definitions == NULL && !is_exclusive && identity == NULL)
 			continue;
 		caller = MemoryContextSwitchTo(indexed.context);
@@ -215,13 +215,6 @@ htable_indexed_tables(void)
 	return indexed.tables;
 }
 
-const List *
-htable_marked_tables(void)
-{
-	(void) htable_indexed_tables();
-	return indexed.marked;
-}
-
 /* Reads the catalog's deleted rows, since a hook would miss a DROP that precedes the library's loading. */
 static const List *
 restorable_tables(void)
@@ -240,6 +233,13 @@ htable_exclusive_tables(void)
 {
 	(void) restorable_tables();
 	return indexed.exclusive;
+}
+
+const List *
+htable_marked_tables(void)
+{
+	(void) restorable_tables();
+	return indexed.marked;
 }
 
 bool

@@ -216,6 +216,7 @@ truncate_table(rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_
 
 const HtableTableChange htable_truncation = {
 	.run = truncate_table,
+	.gap = "a TRUNCATE has failed or was rolled back",
 	.removes_rows = true,
 	.remains = {
 		[RC_STAGE_DISABLING] = "It has its rows, but may be disabled.",

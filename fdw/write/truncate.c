@@ -90,9 +90,7 @@ htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 	}
 	foreach(lc, names)
 	{
-		htable_backup_log_truncation(serverid, strVal(lfirst(lc)), HTABLE_EVENT_ATTEMPT);
 		htable_table_change(connection, strVal(lfirst(lc)), &htable_truncation, NULL);
-		htable_backup_log_truncation(serverid, strVal(lfirst(lc)), HTABLE_EVENT_TRUNCATE);
 		htable_table_unlock(strVal(lfirst(lc)));
 		htable_sizes_forget(connection, strVal(lfirst(lc)));
 		if (htable_write_observer != NULL)

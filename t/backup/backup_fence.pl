@@ -26,6 +26,9 @@ $app->backup;
 $pg->run("CREATE FOREIGN TABLE later $cells");
 is($app->obstacle, '', 'a second foreign table of a backed-up table is no gap');
 
+my $parallel = $pg->db->{pg_server_version} < 160000 ? 'force_parallel_mode' : 'debug_parallel_query';
+$pg->run('CREATE FUNCTION n_of(i int) RETURNS int LANGUAGE plpgsql STABLE PARALLEL SAFE'
+	. q{ AS 'BEGIN RETURN (SELECT n FROM item WHERE id = i); END'});
 my @fenced = ('TABLE item', 'SELECT count(*) FROM item', 'SELECT id FROM item WHERE n = 0', 'TABLE earlier',
 	'TABLE later', 'ANALYZE item', 'INSERT INTO item VALUES (100)', 'UPDATE item SET n = 1 WHERE id = 1',
 	'DELETE FROM item', 'TRUNCATE item', 'INSERT INTO owner VALUES (9); DELETE FROM owner', 'CREATE INDEX ON item (owner)',
@@ -33,21 +36,41 @@ my @fenced = ('TABLE item', 'SELECT count(*) FROM item', 'SELECT id FROM item WH
 	"SELECT htable_drop_table('hbase', '$item', true)", "SELECT htable_alter_family('hbase', '$item', 'add', 'e')",
 	"SELECT htable_compact('hbase', '$item')", "CREATE FOREIGN TABLE new $cells; TABLE new",
 	"SELECT htable_drop_table('hbase', table_name, true) FROM htable_indexes",
-	'CALL htable_backup()', 'SELECT htable_backup_end()');
+	'CALL htable_backup()', 'SELECT htable_backup_end()', "SET LOCAL $parallel = on; SELECT n_of(1)",
+	"CREATE FOREIGN TABLE steps () SERVER hbase OPTIONS (table_name '$item', family 'd', updatable 'false');"
+	. " ALTER TABLE steps ADD k bytea OPTIONS (column ':key'); TABLE steps");
+
+# Only the schema htable_backup tells a copy that the original may have further tables and snapshots.
+my $next = $app->name('next');
+my @fenced_by_schema = (q{SELECT htable_drop_snapshot('hbase', 's')}, qq{SELECT htable_create_table('hbase', '$next', '"d"')},
+	"CREATE FOREIGN TABLE next (id int) SERVER hbase OPTIONS (table_name '$next', key 'id', family 'd',"
+	. " exclusive 'true'); TABLE next");
 
 sub is_fenced
 {
 	my ($db, $reason, $name) = @_;
-	is(join("\n", grep { said($db, $_) !~ /^55000 .*is a copy.*(?:$reason|declared in a copy)/s } @fenced), '', "$name is fenced");
+	my @statements = (@fenced, $name =~ /without the backup tables/ ? () : @fenced_by_schema);
+	is(join("\n", grep { !/: 55000 .*is a copy.*(?:$reason|declared in a copy)/s } map { "$_: " . said($db, $_) } @statements),
+		'', "$name is fenced");
 	return is(said($db, 'DROP INDEX by_n'), '', '... and drops only the definition of an index');
 }
 
 is_fenced($app->template, 'template', 'a copy from a template');
 is_fenced($app->dumped, 'dump', 'a dump');
-is_fenced($app->dumped('--schema-only'), 'dump', 'a dump of the schema');
+is_fenced(my $schema = $app->dumped('--schema-only'), 'dump', 'a dump of the schema');
+$schema->do('DROP FOREIGN TABLE item, earlier, later CASCADE');
+is(state_of($schema, "SELECT htable_drop_table('hbase', '$item', true)"), '55000', '... also without its foreign tables');
 is_fenced($app->dumped('--exclude-schema=htable_backup'), 'dump', 'a dump without the backup tables');
+my $standby_of = 'pg_basebackup -D data -R --no-sync --checkpoint=fast -U postgres -h ';
 my $physical = $pg->copy(HTableBackup::SETTINGS);
 is_fenced($physical->db, 'data directory', 'a base backup');
+my $follower = $physical->sibling($standby_of . $physical->{home}, HTableBackup::SETTINGS);
+$follower->start;
+eventually(sub { $physical->value(q{SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'}) });
+like(said($follower->db, 'TABLE item'), qr/^55000 .*data directory/s, 'so is its streaming standby');
+$follower->run('SELECT pg_promote()');
+like(said($follower->db, 'DELETE FROM item'), qr/^55000 .*data directory/s, '... also after its promotion');
+$follower->finish;
 is(faults($pg->db, 'item') . $app->tables($item), 2, 'the original has all its rows and its index');
 
 my $copy = $app->template;
@@ -83,8 +106,7 @@ is(outcome($replaying->db, 'SELECT count(*) FROM item'), 20, 'a standby that rep
 like($replaying->value('SELECT fence FROM htable_backups'), qr/not streamed/, '... and shows that its promotion fences');
 $replaying->finish;
 
-my $standby = $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -U postgres -h $pg->{home}",
-	HTableBackup::SETTINGS);
+my $standby = $pg->sibling($standby_of . $pg->{home}, HTableBackup::SETTINGS);
 $standby->start;
 $app->both('UPDATE item@ SET n = 2');
 eventually(sub { $standby->value('SELECT max(n) FROM item_twin') == 2 });

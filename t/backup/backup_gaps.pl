@@ -113,15 +113,33 @@ $pg->run("CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'f
 leaves_gap('SET LOCAL htable_fdw.write_mode = bulk; INSERT INTO item VALUES (1000)', 'loaded in bulk');
 leaves_gap("SELECT htable_alter_family('hbase', '$item', 'add', 'e')", 'column families');
 
-said($pg->db, "BEGIN; $through; ROLLBACK");
-is($app->obstacle, '', 'an unlogged change that has not committed is no gap, as before an accident');
-$app->both('UPDATE item@ SET n = 6 WHERE id = 60');
-like($app->obstacle, qr/mode "through"/, '... unless later changes build on it');
+my $running = $pg->session;
+said($running, "BEGIN; $through");
+is($app->obstacle, '', 'an unlogged change is no gap while its transaction runs');
+my $before = $pg->copy(HTableBackup::SETTINGS);
+said($running, 'ROLLBACK');
+$running->disconnect;
+is($app->obstacle($before->db), '', '... nor in a recovery to that time');
+$before->finish;
+like(restored($app->template), qr/^55000 .*mode "through"/s, '... but after its ROLLBACK, which HBase does not follow');
 $app->backup;
 $app->both('TRUNCATE item@');
-$pg->run('BEGIN', 'TRUNCATE item', 'ROLLBACK');
+said($pg->db, 'BEGIN; SAVEPOINT s; TRUNCATE item; ROLLBACK TO s; COMMIT');
+like($app->obstacle, qr/TRUNCATE has failed or was rolled back/, '... as after that of a TRUNCATE');
 $app->both(q{INSERT INTO item@ SELECT g, 'c' || g, 2 FROM generate_series(1, 100) g});
-like($app->obstacle, qr/TRUNCATE has failed or was rolled back/, '... as after a TRUNCATE that was rolled back');
+$app->backup;
+
+like(said($pg->db, qq{SELECT htable_create_table('hbase', '$item', '"d"')}) . $app->obstacle, qr/^42P07 (?!.*a gap)/s,
+	'a change that HBase refuses is no gap');
+my $alter = $pg->session;
+$alter->do(qq{SELECT htable_alter_family('hbase', '$item', 'alter', 'e', '{"VERSIONS": "2"}')}, { pg_async => 1 });
+eventually(sub { $pg->value(q{SELECT count(*) FROM htable_backup.base WHERE kind = 'attempt' AND gap ~ 'families'}) });
+$pg->run("SELECT pg_terminate_backend($alter->{pg_pid}, 10000)");
+$alter->{InactiveDestroy} = 1;
+like($app->obstacle, qr/column families/, 'one whose session ends is a gap, since HBase completes it');
+$app->backup;
+said($pg->db, "BEGIN; DROP FOREIGN TABLE item; SELECT htable_alter_family('hbase', '$item', 'drop', 'e'); ROLLBACK");
+like($app->obstacle, qr/column families/, '... as is one between a DROP FOREIGN TABLE and its ROLLBACK');
 $app->backup;
 
 # ---- allow_gaps ----
@@ -150,6 +168,28 @@ $app->drop_snapshots(@{ $pg->db->selectcol_arrayref("SELECT snapshot FROM htable
 	. " AND snapshot IS NOT NULL OR backup = '$previous' AND table_name ~ 'index'") });
 like(restored($copy = $app->template), qr/^55000 .*does not exist.*backup => '\Q$previous/s, 'a missing snapshot');
 is(restored($copy, "backup => '$previous'"), '', 'the previous backup serves, and an index without a snapshot is built');
+
+# The lock stops the restore between its checks and its first clone.
+($previous, $newest) = map { $app->backup } 1, 2;
+my $namespace = $app->new_namespace;
+my $blocker = $pg->session(($copy = $app->template)->{pg_db});
+$blocker->do('BEGIN; LOCK htable_redo');
+$copy->do("CALL htable_restore('$namespace')", { pg_async => 1 });
+eventually(sub { $pg->value('SELECT count(*) FROM pg_locks WHERE NOT granted') });
+$app->drop_snapshots($pg->value("SELECT snapshot FROM htable_backup.base WHERE backup = '$newest' AND table_name = '$item'"));
+$blocker->do('COMMIT');
+ok(!eval { $copy->pg_result }, 'a restore fails if its snapshot vanishes');
+$pg->run(qq{SELECT htable_create_table('hbase', '$namespace:$item', '"d"')});
+$app->restore($copy, "backup => '$previous'");
+is(scalar $app->tables("$namespace:$item"), 1, '... and the next one keeps a table that has taken the name since');
+
+my $nightly = $app->backup(q{keep_log => '1 day'});
+$app->backup(q{ttl => '0 s'});
+$app->move('late', 'id int PRIMARY KEY');
+$app->backup(q{ttl => '0 s'}) for 1, 2;
+is($pg->value("SELECT obstacle IS NULL FROM htable_backups WHERE backup = '$nightly'"), 1,
+	'the snapshot of a move stays for an earlier backup');
+$pg->run('DROP FOREIGN TABLE late');
 
 # ---- incomplete commits ----
 

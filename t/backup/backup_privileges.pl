@@ -93,6 +93,15 @@ is($pg->value(q{SELECT 'forged'::regclass::oid}) . ' ' . state_of($as{keeper}, '
 	'a declared identity is fenced even if it fits');
 is(said($as{keeper}, 'UPDATE item SET n = n + 1; UPDATE item_twin SET n = n + 1'), '', '... and stops no other table');
 $as{keeper}->do('DROP FOREIGN TABLE forged');
+my $other = $app->name('other');
+$as{keeper}->do(sprintf $declare =~ s/$item/$other/r, $identity);
+is(said($pg->db, qq{SELECT htable_create_table('hbase', '$other', '"d"')}), '', '... nor the DDL of its HBase table');
+like(said($pg->db, 'CALL htable_backup()'), qr/^55000 .*"forged" is fenced.*drop it/s, 'a backup names it');
+$as{keeper}->do('DROP FOREIGN TABLE forged');
+
+$pg->run('DROP TRIGGER log_gap ON htable_backup.log');
+$app->backup;
+is($pg->value(q{SELECT count(*) FROM pg_trigger WHERE tgname = 'log_gap'}), 2, 'a backup creates a missing trigger');
 
 # ---- code ----
 

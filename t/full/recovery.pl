@@ -245,7 +245,7 @@ sub operate
 	s/'orders'/'$orders'/;
 	$pg->db->disconnect;
 	my $printed = qx{exec 2>&1; set -e; cd $pg->{home}; psql() { command psql -X -v ON_ERROR_STOP=1 "\$@"; }
-		hbase() { java \$JAVA_OPTS -cp "\$HBASE_CLASSPATH" "\$@" --mappers 1 --no-checksum-verify; }\n$_};
+		hbase() { java \$JAVA_OPTS -cp "\$HBASE_CLASSPATH:\$HTABLE_CLASSES/last" "\$@" --mappers 1 --no-checksum-verify; }\n$_};
 	ok($? == 0, "$title: the recipe runs") or diag $printed;
 	return $printed;
 }
