@@ -96,7 +96,8 @@ htable_ddl_check_not_system(const char *table_name)
 static void
 change_and_forget(HtableConnection *connection, const char *name, const HtableTableChange *how, void *what)
 {
-	if (how->gap != NULL)
+	/* A copy may prepare the namespace for its restore. */
+	if (name[strlen(name) - 1] != ':')
 		htable_raise_if_fenced(NULL, htable_why_base_is_fenced(false));
 	PG_TRY();
 	{

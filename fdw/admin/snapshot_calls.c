@@ -33,7 +33,8 @@ send_snapshot_request(rc_admin *admin, rc_bytes table, void *arg, rc_error *err)
 }
 
 rc_status
-htable_request_snapshot(HtableConnection *connection, const char *table_name, const char *name, int64 ttl, rc_error *err)
+htable_request_snapshot(HtableConnection *connection, const char *table_name, const char *name, int64 ttl,
+						rc_error *err)
 {
 	htable_session_has_written();
 	return htable_master_ask(connection, send_snapshot_request, table_name, 0, &(SnapshotRequest) {name, ttl}, err);
@@ -50,7 +51,8 @@ htable_raise_snapshot_failure(HtableConnection *connection, const char *table_na
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied by HBase for snapshot \"%s\"", name),
 				 errdetail_internal("%s", htable_host_text(err->message))));
-	htable_host_raise(err, htable_session_server_name(connection), of_snapshot || table_name == NULL ? name : table_name);
+	htable_host_raise(err, htable_session_server_name(connection),
+					  of_snapshot || table_name == NULL ? name : table_name);
 }
 
 /* Asks the master to take a snapshot of the table, or to delete the snapshot if table_name is NULL. */

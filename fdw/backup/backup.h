@@ -119,7 +119,7 @@ typedef struct HtableBackupSurvey
 	List	   *tables;			/* HtableBackupTables */
 	const char *log_fault;		/* Why no part of the log can be trusted, or NULL. */
 	int64		log_bytes;
-	bool		has_own_xids;	/* The events were stored in this cluster, or in a physical copy's original. */
+	bool		has_own_xids;	/* This is the original of the events, or a physical copy of it. */
 } HtableBackupSurvey;
 
 /* Sets only `backups` and `changes`. */

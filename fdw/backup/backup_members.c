@@ -76,10 +76,12 @@ htable_backup_marked_relations(void)
 		all = lappend_oid(all, ((HtableIndexedTable *) lfirst(lc))->relid);
 	foreach(lc, all)
 	{
-		if (!htable_has_relation(lfirst_oid(lc)) || get_rel_persistence(lfirst_oid(lc)) == RELPERSISTENCE_TEMP)
+		if (htable_backup_identity_of(lfirst_oid(lc)) == NULL ||
+			get_rel_persistence(lfirst_oid(lc)) == RELPERSISTENCE_TEMP)
 			all = foreach_delete_current(all, lc);
 	}
 	list_sort(all, list_oid_cmp);
+	list_deduplicate_oid(all);
 	return all;
 }
 
@@ -450,18 +452,19 @@ static void
 check_identity_after_ddl(Oid relid, bool is_new)
 {
 	HtableBackupIdentity identity = htable_identity_read(htable_backup_identity_of(relid));
-	const HtableTableOptions *options = htable_table_options(relid);
-	bool		has_name = htable_check_table_name(options->table_name, &(const char *) {NULL}) == NULL;
+	bool		has_name = htable_migrate_get_option(relid, 0, "table_name") != NULL ||
+		htable_check_table_name(get_rel_name(relid), &(const char *) {NULL}) == NULL;
 
-	if (is_new && options->backup_identity != NULL && (!superuser() || htable_backup_is_own(relid)))
+	if (is_new && htable_backup_identity_of(relid) != NULL && (!superuser() || htable_backup_is_own(relid)))
 	{
 		identity.system = superuser() ? identity.system : 0;
 		identity.relation = InvalidOid;
 		htable_backup_set_identity(relid, &identity);
 	}
-	else if (htable_backup_is_own(relid) && !htable_identity_names(identity, htable_hbase_table_of(relid)))
+	else if (htable_backup_is_own(relid) &&
+			 !(has_name && htable_identity_names(identity, htable_hbase_table_of(relid))))
 		htable_backup_set_identity(relid, NULL);
-	if (htable_backup_identity_of(relid) == NULL && has_name && options->can->has_servers)
+	if (htable_backup_identity_of(relid) == NULL && has_name && htable_table_options(relid)->can->has_servers)
 		mark_declared_table(relid);
 }
 

@@ -102,10 +102,12 @@ HtableBackupSurvey *
 htable_backup_survey(Relation base, Snapshot snapshot)
 {
 	const List *events = htable_backup_events(base, snapshot);
+	HtableBackupIdentity identity = htable_identity_read(htable_identity_of_events(events));
 	HtableBackupSurvey *survey = htable_backup_group_events(events);
 	Relation	log;
 
-	survey->has_own_xids = htable_identity_read(htable_identity_of_events(events)).system == GetSystemIdentifier();
+	survey->has_own_xids = identity.system == GetSystemIdentifier() && identity.database == MyDatabaseId &&
+		identity.relation == RelationGetRelid(base);
 	survey->tables = htable_backup_tables(true);
 	if ((log = htable_backup_try_open(HTABLE_BACKUP_LOG, AccessShareLock, &survey->log_fault)) == NULL)
 		return survey;
@@ -324,14 +326,17 @@ show_backup(const ReturnSetInfo *result, const HtableBackupSurvey *survey, const
 		TimestampTzGetDatum(backup->end->logged_at), TimestampTzGetDatum(backup->start->expires_at),
 		snapshots_to_export(survey, backup), Int64GetDatum(survey->log_bytes),
 		shown.obstacle != NULL ? CStringGetTextDatum(shown.obstacle) : 0, fence != NULL ? CStringGetTextDatum(fence) : 0
-	}, (bool[]) {false, false, false, backup->start->expires_at == 0, false, false, shown.obstacle == NULL, fence == NULL});
+	}, (bool[]) {
+		false, false, false, backup->start->expires_at == 0, false, false, shown.obstacle == NULL, fence == NULL
+	});
 }
 
 /* SQL function htable_backups(): the finished backups, the oldest first. */
 Datum
 htable_backups(PG_FUNCTION_ARGS)
 {
-	Relation	base = htable_backup_marked_relations() != NIL ? htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock) :
+	Relation	base = htable_backup_marked_relations() != NIL ?
+		htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock) :
 		htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL);
 	const HtableBackupSurvey *survey;
 	const char *fence;

@@ -280,7 +280,8 @@ refuse_inherited_commits(void)
 
 		if (htable_redo_obstacle(head) == NULL && htable_redo_is_inherited(head))
 			refuse_backup(psprintf("Incomplete commit %lld is older than this copy of the data directory.",
-								   (long long) head->id), "Call htable_commit_finish() or htable_commit_forget() for it.");
+								   (long long) head->id),
+						  "Call htable_commit_finish() or htable_commit_forget() for it.");
 	}
 }
 
@@ -365,9 +366,10 @@ begin_backup(HtableBackupEvent *start, Oid extension_schema)
 	tables = htable_backup_tables(false);
 	if (htable_backup_create_tables(extension_schema))
 		ereport(NOTICE,
-				(errmsg("only superusers can read the new schema \"" HTABLE_BACKUP_SCHEMA "\", and so dump this database"),
-				 errhint("For another role's pg_dump, grant USAGE on the schema and SELECT on its tables. That shows the "
-						 "role all changed rows.")));
+				(errmsg("only superusers can read the new schema \"" HTABLE_BACKUP_SCHEMA "\", and so dump this "
+						"database"),
+				 errhint("For another role's pg_dump, grant USAGE on the schema and SELECT on its tables. That shows "
+						 "the role all changed rows.")));
 	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
 	log = htable_backup_open(HTABLE_BACKUP_LOG, RowExclusiveLock);
 	mark_tables(base, tables, epoch = htable_backup_last_epoch(base), htable_backup_events(base, NULL) != NIL);

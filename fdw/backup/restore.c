@@ -99,8 +99,8 @@ choose_backup(const Restore *restore, const HtableBackupSurvey *survey, const Ht
 				 errmsg("backup \"%s\" does not exist", restore->backup_name),
 				 last == NULL ? errdetail("It is older than the first backup, or was copied without the rows of schema "
 										  HTABLE_BACKUP_SCHEMA ".") : 0,
-				 last == NULL ? errhint("To use a copy of the schema, point its foreign servers to another cluster, and "
-										"run SELECT htable_backup_take_over().") :
+				 last == NULL ? errhint("To use a copy of the schema, point its foreign servers to another cluster, "
+										"and run SELECT htable_backup_take_over().") :
 				 errhint("The view htable_backups lists the backups.")));
 	return chosen;
 }
@@ -223,7 +223,7 @@ clone_snapshot(const HtableBackupTable *table, const char *snapshot, const char 
 
 	htable_restore_clone(connection, snapshot, name);
 	if (table->is_truncated)
-		htable_master_change(connection, name, &htable_truncation, NULL);
+		htable_master_change(connection, name, &htable_truncation, NULL, NULL);
 }
 
 /* Returns the snapshot of an index that has all its entries, or NULL. */
@@ -234,7 +234,8 @@ snapshot_of_index(const HtableBackupTable *table, const HtableMapping *original,
 		htable_make_own_index(original, index, &(const char *) {NULL}) == NULL ? NULL :
 		htable_backup_snapshot_of(table->source, table->cluster, htable_index_table_name(table->name, index));
 
-	return snapshot != NULL && htable_snapshot_exists(htable_backup_connect(table->serverid), snapshot) ? snapshot : NULL;
+	return snapshot != NULL && htable_snapshot_exists(htable_backup_connect(table->serverid), snapshot) ?
+		snapshot : NULL;
 }
 
 static bool
@@ -488,7 +489,10 @@ drop_clones(void *unused)
 	return true;
 }
 
-/* A table that exists after all is that of a concurrent restore into the same namespace. */
+/*
+ * A table that exists after all is that of a concurrent restore into the same namespace.  Only after a cancel or a lost
+ * connection may HBase still be creating a clone.
+ */
 static void
 restore_tables_or_clean_up(Restore *restore)
 {
@@ -504,6 +508,9 @@ restore_tables_or_clean_up(Restore *restore)
 				(errmsg("could not drop the HBase tables that the restore has created"),
 				 errdetail_internal("%s", htable_redo_error_text(failure)),
 				 errhint("The next call of htable_restore in this database drops them.")));
+	else if (error->sqlerrcode != ERRCODE_QUERY_CANCELED &&
+			 ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_CONNECTION_EXCEPTION)
+		htable_restore_end_clone();
 	ReThrowError(error);
 }
 

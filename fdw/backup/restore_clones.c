@@ -4,7 +4,7 @@
  *
  * An event that survives any failure precedes each clone, and the clone then gets the event's time as an attribute.
  * HBase cannot set that at once.  So a table without it counts as a leftover while its event is the last one, and if it
- * has a region that is older than the event, as only a clone can.
+ * is on the event's cluster with a region that is older than the event, as only a clone can be.
  */
 #include "backup.h"
 
@@ -17,12 +17,13 @@
 
 /* Returns the event's time. */
 static TimestampTz
-record_clone(const char *server_name, const char *name)
+record_clone(HtableConnection *connection, const char *name)
 {
 	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
 	HtableBackupEvent event = htable_backup_own_event(base, HTABLE_EVENT_CLONE, 0);
 
-	event.server_name = server_name;
+	event.server_name = name != NULL ? htable_session_server_name(connection) : NULL;
+	event.cluster = name != NULL ? htable_backup_cluster_of(htable_session_server(connection)) : 0;
 	event.table_name = name;
 	htable_event_insert(base, &event, true);
 	table_close(base, NoLock);
@@ -38,7 +39,7 @@ htable_restore_end_clone(void)
 void
 htable_restore_clone(HtableConnection *connection, const char *snapshot, const char *name)
 {
-	TimestampTz time = record_clone(htable_session_server_name(connection), name);
+	TimestampTz time = record_clone(connection, name);
 	rc_attribute attributes[] = {
 		{htable_text_bytes(RESTORE_ATTRIBUTE), htable_text_bytes(psprintf(INT64_FORMAT, time))},
 		{htable_text_bytes(HTABLE_INDEX_ATTRIBUTE), htable_text_bytes(htable_index_creator_of_database(MyDatabaseId))}
@@ -73,12 +74,13 @@ own_clones(void)
 
 /* The master may still be creating the table, and lists its regions only afterwards. */
 static bool
-has_older_region(HtableConnection *connection, const HtableBackupEvent *event)
+is_unmarked_clone(HtableConnection *connection, const HtableBackupEvent *event)
 {
 	rc_error	ignored;
 
 	(void) htable_locate_table(connection, event->table_name, NULL, &ignored);
-	return htable_oldest_region_time(connection, event->table_name) < htable_instant_floor(event->logged_at);
+	return event->cluster != 0 && event->cluster == htable_backup_cluster_of(htable_session_server(connection)) &&
+		htable_oldest_region_time(connection, event->table_name) < htable_instant_floor(event->logged_at);
 }
 
 /* A snapshot of a table that was itself restored has an older attribute. */
@@ -94,7 +96,7 @@ is_leftover(HtableConnection *connection, const List *clones, const char *name, 
 
 		if (event->table_name != NULL && strcmp(event->table_name, name) == 0 &&
 			(time == event->logged_at ||
-			 (time < event->logged_at && event == llast(clones) && has_older_region(connection, event))))
+			 (time < event->logged_at && event == llast(clones) && is_unmarked_clone(connection, event))))
 			return true;
 	}
 	return false;

@@ -149,7 +149,8 @@ add_action(Replay *replay, const rc_action *action)
 	replay->put_row = action->row;
 	replay->put_ttl = first->ttl;
 	if (is_put)
-		appendBinaryStringInfo(&replay->put_cells, (const char *) first->cells, (int) (sizeof(rc_cell) * first->ncells));
+		appendBinaryStringInfo(&replay->put_cells, (const char *) first->cells,
+							   (int) (sizeof(rc_cell) * first->ncells));
 	else
 		pack_action(replay, action);
 }
@@ -259,8 +260,8 @@ htable_restore_replay(const List *tables, Snapshot snapshot)
 	MemoryContext own = CurrentMemoryContext;
 	Relation	log = htable_backup_try_open(HTABLE_BACKUP_LOG, AccessShareLock, NULL);
 	Replay		replay = {
-		tables, tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid, false,
-									  maintenance_work_mem, NULL, TUPLESORT_NONE),
+		tables, tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid,
+									  false, maintenance_work_mem, NULL, TUPLESORT_NONE),
 		AllocSetContextCreate(own, "htable_fdw replayed table", ALLOCSET_DEFAULT_SIZES),
 		AllocSetContextCreate(own, "htable_fdw replayed batch", ALLOCSET_DEFAULT_SIZES)
 	};

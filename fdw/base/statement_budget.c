@@ -171,5 +171,6 @@ htable_budget_suspend_query(const EState *estate, int64 rows_before)
 void
 htable_waive_budget(void)
 {
-	(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "-1", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	(void) set_config_option(HTABLE_BUDGET_SETTING_NAME, "-1", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+							 true, 0, false);
 }

@@ -701,7 +701,8 @@ single_row_needs_redo(Commit *commit)
 	const CommitPart *part = linitial(commit->parts);
 
 	return is_logged(commit) &&
-		(htable_pending_total_rows() > 1 || !part->has_upsert || htable_can_probe_upsert(part->apply, linitial(part->rows)));
+		(htable_pending_total_rows() > 1 || !part->has_upsert ||
+		 htable_can_probe_upsert(part->apply, linitial(part->rows)));
 }
 
 bool

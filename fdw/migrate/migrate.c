@@ -398,7 +398,8 @@ migrate_altered_table(Oid relid, const AlterTableSummary *summary)
 
 	if (htable_statement_sets_named_option(summary->stmt, HTABLE_BACKUP_IDENTITY))
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED), errmsg("option \"%s\" cannot be altered", HTABLE_BACKUP_IDENTITY),
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("option \"%s\" cannot be altered", HTABLE_BACKUP_IDENTITY),
 				 errhint("Use htable_restore, htable_backup_take_over or htable_backup_end.")));
 	if (htable_table_was_moved_to_hbase(relid))
 		lock_new_column_types(migration);

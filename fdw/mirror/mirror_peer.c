@@ -578,7 +578,7 @@ update_peer_and_family_scopes(PeerCheck *check)
 		ReplicatedFamily *feed = lfirst(lc);
 
 		if (!feed->scoped)
-			htable_master_change(check->connection, feed->feed.table, &scoping, &feed->feed.family);
+			htable_master_change(check->connection, feed->feed.table, &scoping, &feed->feed.family, NULL);
 	}
 }
 

@@ -135,14 +135,15 @@ htable_backup_log_change(HtableConnection *connection, const char *table_name, c
 	ItemPointerData attempt = change->gap == NULL ? (ItemPointerData) {0} :
 		log_event(serverid, table_name, HTABLE_EVENT_ATTEMPT, change->gap);
 	Relation	base = ItemPointerIsValid(&attempt) ? htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock) : NULL;
+	volatile bool has_begun = false;
 
 	PG_TRY();
 	{
-		htable_master_change(connection, table_name, change, what);
+		htable_master_change(connection, table_name, change, what, &has_begun);
 	}
 	PG_CATCH();
 	{
-		if (base != NULL && !htable_session_transaction_has_written())
+		if (base != NULL && !has_begun)
 			htable_remove_tuple(base, &attempt);
 		PG_RE_THROW();
 	}
@@ -195,7 +196,8 @@ htable_guard_backup_table(PG_FUNCTION_ARGS)
 		return PointerGetDatum(IsLogicalWorker() ? NULL : trigger->tg_trigtuple);
 	base = htable_backup_try_open(HTABLE_BACKUP_BASE, RowExclusiveLock, NULL);
 	if (base != NULL && RelationGetNamespace(base) == RelationGetNamespace(trigger->tg_relation))
-		log_gap(base, (HtableBackupEvent) {.gap = "a statement has changed the tables of " HTABLE_BACKUP_SCHEMA}, false);
+		log_gap(base, (HtableBackupEvent) {.gap = "a statement has changed the tables of " HTABLE_BACKUP_SCHEMA},
+				false);
 	else if (base != NULL)
 		table_close(base, RowExclusiveLock);
 	return PointerGetDatum(NULL);

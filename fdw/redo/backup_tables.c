@@ -315,7 +315,8 @@ void
 htable_log_scan(Relation log, Snapshot snapshot, bool reads_actions,
 				void (*visit) (const HtableLogRecord *record, void *arg), void *arg)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw log record", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw log record",
+												  ALLOCSET_DEFAULT_SIZES);
 	SysScanDesc scan = systable_beginscan(log, InvalidOid, false, snapshot, 0, NULL);
 	HeapTuple	tuple;
 

@@ -147,6 +147,16 @@ htable_rollback_may_restore(HeapTuple row)
 		(!TransactionIdIsCurrentTransactionId(inserter) || (inserter != deleter && IsSubTransaction()));
 }
 
+/* Does the foreign table of a deleted catalog row still exist, with the same HBase table? */
+static bool
+still_names_hbase_table(HeapTuple deleted)
+{
+	Oid			relid = ((Form_pg_foreign_table) GETSTRUCT(deleted))->ftrelid;
+	HeapTuple	current = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
+
+	return current != NULL && strcmp(named_hbase_table(current), named_hbase_table(deleted)) == 0;
+}
+
 /* Reads the catalog's current rows, or with SnapshotAny the restorable ones.  Also appends to the other lists. */
 static List *
 list_indexed_tables(Snapshot snapshot)
@@ -170,8 +180,9 @@ list_indexed_tables(Snapshot snapshot)
 		definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
 										HTABLE_INDEX_DEFINITIONS);
 		is_exclusive = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
-		identity = snapshot == SnapshotAny && SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(form->ftrelid)) ?
-			NULL : option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, HTABLE_BACKUP_IDENTITY);
+		identity = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, HTABLE_BACKUP_IDENTITY);
+		if (identity != NULL && snapshot == SnapshotAny && still_names_hbase_table(tuple))
+			identity = NULL;
 		if (definitions == NULL && !is_exclusive && identity == NULL)
 			continue;
 		caller = MemoryContextSwitchTo(indexed.context);

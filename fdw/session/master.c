@@ -170,7 +170,7 @@ warn_of_remains(const HtableTableChange *change, rc_stage stage, const char *tab
 
 void
 htable_master_change(HtableConnection *connection, const char *table_name,
-					 const HtableTableChange *change, void *what)
+					 const HtableTableChange *change, void *what, volatile bool *has_begun)
 {
 	rc_bytes	bytes = {(const uint8_t *) table_name, strlen(table_name)};
 	volatile rc_stage stage = RC_STAGE_UNTOUCHED;
@@ -201,6 +201,8 @@ htable_master_change(HtableConnection *connection, const char *table_name,
 	PG_CATCH();
 	{
 		rc_admin_close(admin);
+		if (has_begun != NULL)
+			*has_begun = stage != RC_STAGE_UNTOUCHED;
 		warn_of_remains(change, stage, table_name);
 		PG_RE_THROW();
 	}

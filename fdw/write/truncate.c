@@ -48,7 +48,8 @@ tables_of(List *rels)
 		check_truncatable(rel, options);
 		if (options->backup_identity != NULL)
 			htable_raise_if_fenced((const char *) name.data,
-								   htable_why_identity_is_fenced(options->backup_identity, RelationGetRelid(rel), false));
+								   htable_why_identity_is_fenced(options->backup_identity, RelationGetRelid(rel),
+																 false));
 		names = list_append_unique(names, makeString((char *) name.data));
 	}
 	return names;

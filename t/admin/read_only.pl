@@ -63,10 +63,11 @@ my %changes = (
 	drop_table => "'hbase', '$table', true", alter_family => qq{'hbase', '$table', 'add', '"b"'},
 	split => "'hbase', '$table', 'm'", flush => "'hbase', '$table'", compact => "'hbase', '$table'",
 	snapshot => "'f', '$new'", drop_snapshot => "'hbase', '$new'", move => "'l', 'hbase', '$new'",
-	mirror => "'f', 'here'", commit_finish => '1', set_endpoint => "'hbase', '$table', 'multirow'");
+	mirror => "'f', 'here'", commit_finish => '1', set_endpoint => "'hbase', '$table', 'multirow'",
+	backup_end => '', backup_take_over => '');
 my %reads = (
 	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit incomplete_commits
-		stat_servers mirrors mirror_errors moves)),
+		stat_servers mirrors mirror_errors moves backups)),
 	(map { $_ => "'hbase'" } qw(disconnect list_tables servers)),
 	(map { $_ => "'hbase', '$table'" } qw(describe regions)),
 	defined_indexes => "'f'", unused_indexes => "(SELECT oid FROM pg_foreign_server WHERE srvname = 'hbase')",
@@ -76,14 +77,15 @@ my %reads = (
 my @local = qw(fdw_handler fdw_validator keep_cells stat_reset stat_servers_1_7 commit_attempts
 	commit_rows commit_forget mirror_compare
 	mirror_retry mirror_wait mirror_end refuse_change check_index_command check_foreign_key
-	add_parent remove_parent parent_obstacles parent_statements log_moved_key);
+	add_parent remove_parent parent_obstacles parent_statements log_moved_key guard_backup_table);
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
 	. " WHERE starts_with(proname, 'htable_')") } ],
-	[ sort(keys %changes, keys %reads, @local, qw(move_concurrently move_abandon)) ],
+	[ sort(keys %changes, keys %reads, @local, qw(move_concurrently move_abandon backup restore)) ],
 	'every function of the extension is in one of these lists');
 is(refusal("SELECT htable_$_($changes{$_})"), '25006', "htable_$_ is refused") for sort keys %changes;
 is(refusal("CALL htable_move_concurrently($changes{move})"), '25006', 'htable_move_concurrently is refused');
+is(refusal("CALL htable_$_()"), '25006', "htable_$_ is refused") for qw(backup restore);
 like(refusal("CALL htable_move_abandon('l')"), qr/no unfinished move/, 'htable_move_abandon runs, as a copy needs it');
 is(refusal("SELECT htable_$_($reads{$_})"), 'done', "htable_$_ works") for sort keys %reads;
 

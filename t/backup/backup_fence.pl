@@ -19,11 +19,14 @@ my $item = $app->name('item');
 $pg->run('CREATE TABLE owner (id int PRIMARY KEY)', 'INSERT INTO owner VALUES (1), (2)');
 $app->move('item', 'id int PRIMARY KEY, owner int REFERENCES owner ON DELETE CASCADE, n int',
 	'INSERT INTO item@ SELECT g, 1 + g % 2, 0 FROM generate_series(1, 20) g', 'CREATE INDEX by_n@ ON item@ (n)');
-my $cells = "(k bytea OPTIONS (column ':key')) SERVER hbase OPTIONS (table_name '$item', family 'd', updatable 'false')";
+my $cells =
+	"(k bytea OPTIONS (column ':key')) SERVER hbase OPTIONS (table_name '$item', family 'd', updatable 'false')";
 $pg->run(q{ALTER FOREIGN TABLE item OPTIONS (truncatable 'true')}, "CREATE FOREIGN TABLE earlier $cells");
 is(outcome($app->template, 'SELECT count(*) FROM item'), 20, 'before the first backup, a copy is not fenced');
 $app->backup;
 $pg->run("CREATE FOREIGN TABLE later $cells");
+is(said($pg->db, 'CREATE FOREIGN TABLE "no name" () SERVER hbase; DROP FOREIGN TABLE "no name"'), '',
+	'a declaration may still lack a valid name');
 is($app->obstacle, '', 'a second foreign table of a backed-up table is no gap');
 
 my $parallel = $pg->db->{pg_server_version} < 160000 ? 'force_parallel_mode' : 'debug_parallel_query';
@@ -31,7 +34,8 @@ $pg->run('CREATE FUNCTION n_of(i int) RETURNS int LANGUAGE plpgsql STABLE PARALL
 	. q{ AS 'BEGIN RETURN (SELECT n FROM item WHERE id = i); END'});
 my @fenced = ('TABLE item', 'SELECT count(*) FROM item', 'SELECT id FROM item WHERE n = 0', 'TABLE earlier',
 	'TABLE later', 'ANALYZE item', 'INSERT INTO item VALUES (100)', 'UPDATE item SET n = 1 WHERE id = 1',
-	'DELETE FROM item', 'TRUNCATE item', 'INSERT INTO owner VALUES (9); DELETE FROM owner', 'CREATE INDEX ON item (owner)',
+	'DELETE FROM item', 'TRUNCATE item', 'INSERT INTO owner VALUES (9); DELETE FROM owner',
+	'CREATE INDEX ON item (owner)',
 	'REINDEX TABLE item', q{SELECT htable_move_back('item')}, q{SELECT htable_snapshot('item', 's')},
 	"SELECT htable_drop_table('hbase', '$item', true)", "SELECT htable_alter_family('hbase', '$item', 'add', 'e')",
 	"SELECT htable_compact('hbase', '$item')", "CREATE FOREIGN TABLE new $cells; TABLE new",
@@ -42,7 +46,8 @@ my @fenced = ('TABLE item', 'SELECT count(*) FROM item', 'SELECT id FROM item WH
 
 # Only the schema htable_backup tells a copy that the original may have further tables and snapshots.
 my $next = $app->name('next');
-my @fenced_by_schema = (q{SELECT htable_drop_snapshot('hbase', 's')}, qq{SELECT htable_create_table('hbase', '$next', '"d"')},
+my @fenced_by_schema = (q{SELECT htable_drop_snapshot('hbase', 's')},
+	qq{SELECT htable_create_table('hbase', '$next', '"d"')},
 	"CREATE FOREIGN TABLE next (id int) SERVER hbase OPTIONS (table_name '$next', key 'id', family 'd',"
 	. " exclusive 'true'); TABLE next");
 
@@ -50,7 +55,8 @@ sub is_fenced
 {
 	my ($db, $reason, $name) = @_;
 	my @statements = (@fenced, $name =~ /without the backup tables/ ? () : @fenced_by_schema);
-	is(join("\n", grep { !/: 55000 .*is a copy.*(?:$reason|declared in a copy)/s } map { "$_: " . said($db, $_) } @statements),
+	is(join("\n", grep { !/: 55000 .*is a copy.*(?:$reason|declared in a copy)/s }
+		map { "$_: " . said($db, $_) } @statements),
 		'', "$name is fenced");
 	return is(said($db, 'DROP INDEX by_n'), '', '... and drops only the definition of an index');
 }
@@ -59,7 +65,8 @@ is_fenced($app->template, 'template', 'a copy from a template');
 is_fenced($app->dumped, 'dump', 'a dump');
 is_fenced(my $schema = $app->dumped('--schema-only'), 'dump', 'a dump of the schema');
 $schema->do('DROP FOREIGN TABLE item, earlier, later CASCADE');
-is(state_of($schema, "SELECT htable_drop_table('hbase', '$item', true)"), '55000', '... also without its foreign tables');
+is(state_of($schema, "SELECT htable_drop_table('hbase', '$item', true)"), '55000',
+	'... also without its foreign tables');
 is_fenced($app->dumped('--exclude-schema=htable_backup'), 'dump', 'a dump without the backup tables');
 my $standby_of = 'pg_basebackup -D data -R --no-sync --checkpoint=fast -U postgres -h ';
 my $physical = $pg->copy(HTableBackup::SETTINGS);
@@ -103,7 +110,8 @@ $paused->finish;
 $replaying->shell('touch data/standby.signal');
 $replaying->start;
 is(outcome($replaying->db, 'SELECT count(*) FROM item'), 20, 'a standby that replays an archive reads');
-like($replaying->value('SELECT fence FROM htable_backups'), qr/not streamed/, '... and shows that its promotion fences');
+like($replaying->value('SELECT fence FROM htable_backups'), qr/not streamed/,
+	'... and shows that its promotion fences');
 $replaying->finish;
 
 my $standby = $pg->sibling($standby_of . $pg->{home}, HTableBackup::SETTINGS);
@@ -123,7 +131,8 @@ $standby->finish;
 # ---- taking over ----
 
 $pg->shell('pg_dump -U postgres -Fc -f dump app; pg_restore -U postgres --clean --if-exists -d app dump');
-like(said($pg->db, 'TABLE item'), qr/^55000 .*created anew/s, 'a dump that is restored into its own database is fenced');
+like(said($pg->db, 'TABLE item'), qr/^55000 .*created anew/s,
+	'a dump that is restored into its own database is fenced');
 like(said($pg->db, 'SELECT htable_backup_take_over()'), qr/^WARNING.*next backup/s, 'it can take over');
 $app->both('UPDATE item@ SET n = 3 WHERE id < 5');
 like(faults($pg->db, 'item') . $app->obstacle, qr/^The log .* taken over/, '... writes, and has a gap');

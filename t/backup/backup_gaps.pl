@@ -52,7 +52,8 @@ $app->backup;
 # ---- incomplete logs ----
 
 $app->both('UPDATE item@ SET n = 3 WHERE id < 70', 'UPDATE item@ SET n = 4 WHERE id > 140');
-like(restored($app->dumped("--exclude-table-data='*.log'")), qr/^55000 .*does not reach back/s, 'a dump without the log');
+like(restored($app->dumped("--exclude-table-data='*.log'")), qr/^55000 .*does not reach back/s,
+	'a dump without the log');
 like(restored($app->dumped("--exclude-table-data='*.base'")), qr/^55000 .*no backup/s, '... or without the backups');
 like(restored($app->dumped('--exclude-schema=htable_backup')), qr/^55000 .*no backup/s, '... or without both');
 my $last = 'WHERE lsn = (SELECT max(lsn) FROM htable_backup.log)';
@@ -70,7 +71,8 @@ for (
 {
 	my ($sql, $reason) = @$_;
 	said($copy = $app->template, $sql);
-	like($app->obstacle($copy) . restored($copy), qr/$reason.*55000 .*$reason/s, "the view and the restore tell of: $sql");
+	like($app->obstacle($copy) . restored($copy), qr/$reason.*55000 .*$reason/s,
+		"the view and the restore tell of: $sql");
 }
 is(scalar $app->tables($app->name('n')), 2, 'the refused restores have created no table');
 
@@ -129,7 +131,8 @@ like($app->obstacle, qr/TRUNCATE has failed or was rolled back/, '... as after t
 $app->both(q{INSERT INTO item@ SELECT g, 'c' || g, 2 FROM generate_series(1, 100) g});
 $app->backup;
 
-like(said($pg->db, qq{SELECT htable_create_table('hbase', '$item', '"d"')}) . $app->obstacle, qr/^42P07 (?!.*a gap)/s,
+my $create = join '; ', map {qq{SELECT htable_create_table('hbase', '$_', '"d"')}} $app->name('new'), $item;
+like(said($pg->db, $create) . $app->obstacle, qr/^42P07 (?!.*a gap)/s,
 	'a change that HBase refuses is no gap');
 my $alter = $pg->session;
 $alter->do(qq{SELECT htable_alter_family('hbase', '$item', 'alter', 'e', '{"VERSIONS": "2"}')}, { pg_async => 1 });
@@ -138,9 +141,13 @@ $pg->run("SELECT pg_terminate_backend($alter->{pg_pid}, 10000)");
 $alter->{InactiveDestroy} = 1;
 like($app->obstacle, qr/column families/, 'one whose session ends is a gap, since HBase completes it');
 $app->backup;
-said($pg->db, "BEGIN; DROP FOREIGN TABLE item; SELECT htable_alter_family('hbase', '$item', 'drop', 'e'); ROLLBACK");
-like($app->obstacle, qr/column families/, '... as is one between a DROP FOREIGN TABLE and its ROLLBACK');
-$app->backup;
+for my $sql ('DROP FOREIGN TABLE item', q{ALTER FOREIGN TABLE item OPTIONS (SET table_name 'other')})
+{
+	said($pg->db, qq{BEGIN; $sql; SELECT htable_alter_family('hbase', '$item', 'alter', 'e', '{"TTL": "9"}');}
+		. ' ROLLBACK');
+	like($app->obstacle, qr/column families/, "... as is one before the ROLLBACK of $sql");
+	$app->backup;
+}
 
 # ---- allow_gaps ----
 
@@ -167,7 +174,8 @@ my $newest = $app->backup;
 $app->drop_snapshots(@{ $pg->db->selectcol_arrayref("SELECT snapshot FROM htable_backup.base WHERE backup = '$newest'"
 	. " AND snapshot IS NOT NULL OR backup = '$previous' AND table_name ~ 'index'") });
 like(restored($copy = $app->template), qr/^55000 .*does not exist.*backup => '\Q$previous/s, 'a missing snapshot');
-is(restored($copy, "backup => '$previous'"), '', 'the previous backup serves, and an index without a snapshot is built');
+is(restored($copy, "backup => '$previous'"), '',
+	'the previous backup serves, and an index without a snapshot is built');
 
 # The lock stops the restore between its checks and its first clone.
 ($previous, $newest) = map { $app->backup } 1, 2;
@@ -176,7 +184,8 @@ my $blocker = $pg->session(($copy = $app->template)->{pg_db});
 $blocker->do('BEGIN; LOCK htable_redo');
 $copy->do("CALL htable_restore('$namespace')", { pg_async => 1 });
 eventually(sub { $pg->value('SELECT count(*) FROM pg_locks WHERE NOT granted') });
-$app->drop_snapshots($pg->value("SELECT snapshot FROM htable_backup.base WHERE backup = '$newest' AND table_name = '$item'"));
+$app->drop_snapshots(
+	$pg->value("SELECT snapshot FROM htable_backup.base WHERE backup = '$newest' AND table_name = '$item'"));
 $blocker->do('COMMIT');
 ok(!eval { $copy->pg_result }, 'a restore fails if its snapshot vanishes');
 $pg->run(qq{SELECT htable_create_table('hbase', '$namespace:$item', '"d"')});
@@ -197,7 +206,8 @@ sub refuse { return $t->htool(join "\t", 'attribute', $item, HTableUnsent::TIMES
 
 $app->backup;
 refuse(1);
-like(said($pg->db, 'UPDATE item SET n = 9 WHERE id = 2; UPDATE item_twin SET n = 9 WHERE id = 2'), qr/not yet completely/,
+like(said($pg->db, 'UPDATE item SET n = 9 WHERE id = 2; UPDATE item_twin SET n = 9 WHERE id = 2'),
+	qr/not yet completely/,
 	'a COMMIT stays unsent');
 my $other = $pg->copy(HTableBackup::SETTINGS);
 like(said($pg->db, 'SELECT htable_commit_forget(id) FROM htable_incomplete_commits'), qr/$warning.*given up/s,

@@ -42,7 +42,8 @@ for my $sql ('CALL htable_backup()', 'CALL htable_restore()', 'SELECT htable_bac
 	is(state_of($as{keeper}, $sql), '42501', "the database's owner may not run $sql");
 }
 $as{keeper}->do('CREATE SCHEMA htable_backup; CREATE TABLE htable_backup.base (); CREATE TABLE htable_backup.log ()');
-like(said($pg->db, 'CALL htable_backup()'), qr/^55000 .*not owned by a superuser/s, "an ordinary role's schema is refused");
+like(said($pg->db, 'CALL htable_backup()'), qr/^55000 .*not owned by a superuser/s,
+	"an ordinary role's schema is refused");
 is(said($as{keeper}, 'UPDATE item SET n = n; CREATE INDEX x ON item (m); DROP INDEX x'), '', '... and disturbs nobody');
 $pg->run('SELECT htable_backup_end()');
 is(state_of($as{keeper}, 'DROP SCHEMA htable_backup CASCADE'), '', '... nor is it dropped');
@@ -50,7 +51,8 @@ is(state_of($as{keeper}, 'DROP SCHEMA htable_backup CASCADE'), '', '... nor is i
 $pg->run('CREATE PUBLICATION everything FOR ALL TABLES',
 	'ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO reader, PUBLIC',
 	'ALTER DEFAULT PRIVILEGES GRANT ALL ON SCHEMAS TO reader', 'GRANT EXECUTE ON PROCEDURE htable_backup TO operator',
-	'GRANT EXECUTE ON PROCEDURE htable_restore TO operator', q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
+	'GRANT EXECUTE ON PROCEDURE htable_restore TO operator',
+	q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
 for (1 .. 3)
 {
 	is(said($as{operator}, q{CALL htable_backup('0 s')}), '', 'a role with the grant takes a backup');
@@ -65,8 +67,9 @@ is($app->obstacle($as{monitor}), '', 'pg_monitor sees the view');
 
 # ---- reading and forging ----
 
-is($pg->value(q{SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, aclexplode(relacl || nspacl)}
-	. q{ WHERE nspname = 'htable_backup' AND grantee <> 10}), 0, 'default privileges do not apply');
+is($pg->value(q{SELECT count(*) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace,}
+	. q{ aclexplode(relacl || nspacl) WHERE nspname = 'htable_backup' AND grantee <> 10}), 0,
+	'default privileges do not apply');
 for my $role (qw(keeper reader operator monitor))
 {
 	is(join(' ', map { state_of($as{$role}, $_) } 'TABLE htable_backup.log', 'DELETE FROM htable_backup.base',
@@ -122,7 +125,8 @@ is($app->restore($copy) . faults($copy, 'item', 'note'), '', "a restore runs non
 
 $pg->run('GRANT SELECT ON ALL TABLES IN SCHEMA public TO keeper');
 ok(!$pg->shell('pg_dump -U keeper -f dump app'), "an ordinary role's dump fails");
-$pg->run('GRANT USAGE ON SCHEMA htable_backup TO keeper', 'GRANT SELECT ON ALL TABLES IN SCHEMA htable_backup TO keeper');
+$pg->run('GRANT USAGE ON SCHEMA htable_backup TO keeper',
+	'GRANT SELECT ON ALL TABLES IN SCHEMA htable_backup TO keeper');
 ok($pg->shell('pg_dump -U keeper -f dump app'), '... until it has the announced grants');
 
 $app->finish;

@@ -245,7 +245,8 @@ sub operate
 	s/'orders'/'$orders'/;
 	$pg->db->disconnect;
 	my $printed = qx{exec 2>&1; set -e; cd $pg->{home}; psql() { command psql -X -v ON_ERROR_STOP=1 "\$@"; }
-		hbase() { java \$JAVA_OPTS -cp "\$HBASE_CLASSPATH:\$HTABLE_CLASSES/last" "\$@" --mappers 1 --no-checksum-verify; }\n$_};
+		hbase() { java \$JAVA_OPTS -cp "\$HBASE_CLASSPATH:\$HTABLE_CLASSES/last" "\$@" \\
+			--mappers 1 --no-checksum-verify; }\n$_};
 	ok($? == 0, "$title: the recipe runs") or diag $printed;
 	return $printed;
 }
@@ -284,7 +285,8 @@ subtest 'an accident is undone' => sub {
 	my ($xid) = operate($primary, 'Undoing an accident') =~ /^ *(\d+) \|.*\| +400$/m;
 	recovered($for_accident, $primary, recovery_target_xid => $xid, recovery_target_inclusive => 'off');
 	operate($for_accident, 'Undoing an accident', 2);
-	is(faults($for_accident->db, 'orders') . $for_accident->value('SELECT count(*) FROM orders'), 500, 'the rows are back');
+	is(faults($for_accident->db, 'orders') . $for_accident->value('SELECT count(*) FROM orders'), 500,
+		'the rows are back');
 	discard($for_accident);
 };
 
