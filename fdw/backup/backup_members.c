@@ -76,12 +76,10 @@ htable_backup_marked_relations(void)
 		all = lappend_oid(all, ((HtableIndexedTable *) lfirst(lc))->relid);
 	foreach(lc, all)
 	{
-		if (htable_backup_identity_of(lfirst_oid(lc)) == NULL ||
-			get_rel_persistence(lfirst_oid(lc)) == RELPERSISTENCE_TEMP)
+		if (!htable_has_relation(lfirst_oid(lc)) || get_rel_persistence(lfirst_oid(lc)) == RELPERSISTENCE_TEMP)
 			all = foreach_delete_current(all, lc);
 	}
 	list_sort(all, list_oid_cmp);
-	list_deduplicate_oid(all);
 	return all;
 }
 

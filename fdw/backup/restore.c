@@ -443,9 +443,11 @@ warn_of_shared_state(const List *tables)
 		shared = list_difference_oid(shared, ((HtableBackupTable *) lfirst(lc))->relids);
 	foreach(lc, shared)
 	{
+		LockRelationOid(lfirst_oid(lc), AccessShareLock);
 		if (htable_has_relation(lfirst_oid(lc)) && htable_mapping_try(lfirst_oid(lc)) != NULL &&
 			htable_is_writable(lfirst_oid(lc)))
 			appendStringInfo(names, ", %s", get_rel_name(lfirst_oid(lc)));
+		UnlockRelationOid(lfirst_oid(lc), AccessShareLock);
 	}
 	if (names->len > 0)
 		ereport(WARNING,
@@ -490,8 +492,8 @@ drop_clones(void *unused)
 }
 
 /*
- * A table that exists after all is that of a concurrent restore into the same namespace.  Only after a cancel or a lost
- * connection may HBase still be creating a clone.
+ * A table that exists after all is that of a concurrent restore into the same namespace.  Unless HBase itself has
+ * refused a clone, it may still be creating it.
  */
 static void
 restore_tables_or_clean_up(Restore *restore)
@@ -508,8 +510,8 @@ restore_tables_or_clean_up(Restore *restore)
 				(errmsg("could not drop the HBase tables that the restore has created"),
 				 errdetail_internal("%s", htable_redo_error_text(failure)),
 				 errhint("The next call of htable_restore in this database drops them.")));
-	else if (error->sqlerrcode != ERRCODE_QUERY_CANCELED &&
-			 ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_CONNECTION_EXCEPTION)
+	else if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION ||
+			 ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_FDW_ERROR)
 		htable_restore_end_clone();
 	ReThrowError(error);
 }

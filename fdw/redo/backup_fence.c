@@ -165,7 +165,16 @@ htable_backup_cluster_of(Oid serverid)
 	return id;
 }
 
-/* Returns the marked foreign tables with this name.  They are copies, since the next catalog lookup may free them. */
+/* The next catalog lookup may free the original. */
+static HtableIndexedTable *
+copy_marked_table(const HtableIndexedTable *table)
+{
+	HtableIndexedTable *copy = palloc_object(HtableIndexedTable);
+
+	*copy = (HtableIndexedTable) {table->relid, table->serverid,.backup_identity = pstrdup(table->backup_identity)};
+	return copy;
+}
+
 static List *
 marked_tables_named(const char *table_name)
 {
@@ -174,12 +183,33 @@ marked_tables_named(const char *table_name)
 
 	foreach(lc, htable_marked_tables())
 	{
-		HtableIndexedTable table = *(HtableIndexedTable *) lfirst(lc);
+		if (strcmp(((HtableIndexedTable *) lfirst(lc))->table_name, table_name) == 0)
+			found = lappend(found, copy_marked_table(lfirst(lc)));
+	}
+	return found;
+}
 
-		if (strcmp(table.table_name, table_name) != 0)
-			continue;
-		table = (HtableIndexedTable) {table.relid, table.serverid,.backup_identity = pstrdup(table.backup_identity)};
-		found = lappend(found, memcpy(palloc_object(HtableIndexedTable), &table, sizeof(table)));
+/* Returns those that the transaction has dropped or repointed.  A ROLLBACK would bring them back to this name. */
+static List *
+marked_tables_formerly_named(Oid serverid, const char *table_name)
+{
+	List	   *found = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_formerly_marked_tables())
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (htable_identity_names(htable_identity_read(table->backup_identity), table_name))
+			found = lappend(found, copy_marked_table(table));
+	}
+	foreach(lc, found)
+	{
+		Oid			relid = ((HtableIndexedTable *) lfirst(lc))->relid;
+
+		if (GetForeignServerExtended(serverid, FSV_MISSING_OK) != NULL &&
+			list_member_oid(htable_foreign_tables_naming(serverid, table_name), relid))
+			found = foreach_delete_current(found, lc);
 	}
 	return found;
 }
@@ -207,7 +237,7 @@ htable_backup_has_table(Oid serverid, const char *table_name, HtableBackupIdenti
 	ListCell   *lc;
 
 	AcceptInvalidationMessages();
-	foreach(lc, marked_tables_named(table_name))
+	foreach(lc, list_concat(marked_tables_named(table_name), marked_tables_formerly_named(serverid, table_name)))
 	{
 		const HtableIndexedTable *table = lfirst(lc);
 

@@ -122,6 +122,7 @@ static struct
 	List	   *tables;
 	List	   *exclusive;
 	List	   *marked;
+	List	   *formerly_marked;
 	List	   *restorable;		/* The declarations that the transaction has changed or dropped. */
 	bool		has_both_lists; /* `restorable` has been read, or need not be. */
 	uint64		invalidations;
@@ -145,16 +146,6 @@ htable_rollback_may_restore(HeapTuple row)
 	deleter = HeapTupleHeaderGetUpdateXid(row->t_data);
 	return TransactionIdIsCurrentTransactionId(deleter) &&
 		(!TransactionIdIsCurrentTransactionId(inserter) || (inserter != deleter && IsSubTransaction()));
-}
-
-/* Does the foreign table of a deleted catalog row still exist, with the same HBase table? */
-static bool
-still_names_hbase_table(HeapTuple deleted)
-{
-	Oid			relid = ((Form_pg_foreign_table) GETSTRUCT(deleted))->ftrelid;
-	HeapTuple	current = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
-
-	return current != NULL && strcmp(named_hbase_table(current), named_hbase_table(deleted)) == 0;
 }
 
 /* Reads the catalog's current rows, or with SnapshotAny the restorable ones.  Also appends to the other lists. */
@@ -181,8 +172,6 @@ list_indexed_tables(Snapshot snapshot)
 										HTABLE_INDEX_DEFINITIONS);
 		is_exclusive = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
 		identity = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, HTABLE_BACKUP_IDENTITY);
-		if (identity != NULL && snapshot == SnapshotAny && still_names_hbase_table(tuple))
-			identity = NULL;
 		if (definitions == NULL && !is_exclusive && identity == NULL)
 			continue;
 		caller = MemoryContextSwitchTo(indexed.context);
@@ -195,7 +184,9 @@ list_indexed_tables(Snapshot snapshot)
 			tables = lappend(tables, table);
 		if (is_exclusive)
 			indexed.exclusive = lappend(indexed.exclusive, table);
-		if (identity != NULL)
+		if (identity != NULL && snapshot == SnapshotAny)
+			indexed.formerly_marked = lappend(indexed.formerly_marked, table);
+		else if (identity != NULL)
 			indexed.marked = lappend(indexed.marked, table);
 		MemoryContextSwitchTo(caller);
 	}
@@ -217,7 +208,7 @@ htable_indexed_tables(void)
 		CacheRegisterSyscacheCallback(FOREIGNTABLEREL, invalidate_indexed_tables, (Datum) 0);
 	}
 	MemoryContextReset(indexed.context);
-	indexed.exclusive = indexed.marked = NIL;
+	indexed.exclusive = indexed.marked = indexed.formerly_marked = NIL;
 	indexed.tables = list_indexed_tables(NULL);
 	indexed.restorable = NIL;
 	/* A transaction without an ID has dropped nothing, and its first DROP invalidates both lists. */
@@ -249,8 +240,15 @@ htable_exclusive_tables(void)
 const List *
 htable_marked_tables(void)
 {
-	(void) restorable_tables();
+	(void) htable_indexed_tables();
 	return indexed.marked;
+}
+
+const List *
+htable_formerly_marked_tables(void)
+{
+	(void) restorable_tables();
+	return indexed.formerly_marked;
 }
 
 bool

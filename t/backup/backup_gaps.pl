@@ -149,6 +149,14 @@ for my $sql ('DROP FOREIGN TABLE item', q{ALTER FOREIGN TABLE item OPTIONS (SET 
 	$app->backup;
 }
 
+my $bare = $app->name('bare');
+$pg->run(qq{SELECT htable_create_table('hbase', '$bare', '"d"')});
+said($pg->db, "CREATE FOREIGN TABLE $bare (id int) SERVER hbase OPTIONS (family 'd', key 'id', exclusive 'true')");
+$app->backup;
+said($pg->db, "BEGIN; ALTER TABLE $bare RENAME TO other; SELECT htable_drop_table('hbase', '$bare', true); ROLLBACK");
+like($app->obstacle, qr/it was dropped/, '... or of the RENAME of a table without the option table_name');
+$pg->run("DROP FOREIGN TABLE $bare");
+
 # ---- allow_gaps ----
 
 like(said($pg->db, q{ALTER FOREIGN TABLE shared OPTIONS (exclusive 'true')}), $warning, 'a new exclusive table warns');
