@@ -63,3 +63,13 @@ CREATE EVENT TRIGGER htable_mark_imported_tables ON ddl_command_end
   EXECUTE FUNCTION htable_keep_cells();
 ALTER EVENT TRIGGER htable_mark_imported_tables ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_mark_imported_tables IS 'the backups and the fence of htable_fdw cover imported tables';
+
+-- If an administrator has disabled the other event triggers, this one is disabled, too.
+DO $update$
+BEGIN
+  IF EXISTS (SELECT FROM pg_catalog.pg_event_trigger
+    WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D') THEN
+    ALTER EVENT TRIGGER htable_mark_imported_tables DISABLE;
+  END IF;
+END
+$update$;

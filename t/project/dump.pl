@@ -94,6 +94,7 @@ $db->do(<<"SQL");
 CREATE FOREIGN TABLE history (id text OPTIONS (column ':key'), name text, at int8 OPTIONS (column ':timestamp'))
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf', shape 'versions', max_versions '3', encoding 'text', on_bad_value 'error')
 SQL
+$db->do("CREATE FOREIGN TABLE fenced () SERVER $HTableTest::SERVER OPTIONS (backup_identity 'of another database')");
 $t->make_server($db, 'other_way', bootstrap => '127.0.0.1:16020', auth => 'kerberos', keytab => '/no/keytab', principal => 'me@HERE',
 	service_principal => 'hbase/_HOST@HERE', master_principal => 'master/_HOST@HERE', protection => 'privacy', partial_reads => 'warn',
 	tls => 'on', tls_ca => '/no/ca.pem', tls_cert => '/no/cert.pem', tls_key => '/no/key.pem');

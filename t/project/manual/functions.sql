@@ -3,6 +3,9 @@ DO $$ BEGIN PERFORM htable_drop_namespace('hbase', 'crm'); EXCEPTION WHEN OTHERS
 DO $$ BEGIN PERFORM htable_drop_snapshot('hbase', 'before_cleanup'); EXCEPTION WHEN OTHERS THEN NULL; END $$;
 -- before: htable_drop_table('hbase', 'crm:contact'
 SELECT count(*) = 4 AS holds FROM htable_regions('hbase', 'crm:contact');
+-- before: SELECT htable_backup_end()
+SELECT obstacle IS NULL AS holds FROM htable_backups;
+SELECT htable_drop_snapshot('hbase', unnest(snapshots)) FROM htable_backups;
 -- at the end
 SELECT age = 31 AS holds FROM customer_local WHERE id = 'c1';
 SELECT relkind = 'r' AND (SELECT total FROM invoice) = 19.90 AS holds FROM pg_class WHERE oid = 'invoice'::regclass;
