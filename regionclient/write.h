@@ -243,6 +243,13 @@ extern const rc_result *rc_writer_next(rc_writer *writer);
  */
 extern rc_status rc_writer_flush(rc_writer *writer, rc_error *err);
 
+/*
+ * Flushes several writers at once, until one of them has all its outcomes, and stores its position in *done.  A NULL
+ * writer counts as done.  Only the first writer's client is waited for, so the responses to other clients are noticed
+ * when that wait ends.  Repeat the call after RC_INTERRUPTED.
+ */
+extern rc_status rc_writer_flush_any(rc_writer *const *writers, size_t n, size_t *done, rc_error *err);
+
 /* Sends the added actions as far as that needs no wait, so that several writers can work at once. */
 extern void rc_writer_start_flush(rc_writer *writer);
 

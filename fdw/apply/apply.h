@@ -101,6 +101,7 @@ typedef struct HtableRowChange
 	HtableRowState state;		/* Lookup result from which timestamps and delete markers are derived. */
 	bool		state_is_complete;	/* The statement has read all cells and markers that COMMIT would look up. */
 	bool		may_be_stale;	/* `state` is older than a lookup just before the write would be. */
+	bool		keeps_conditions;	/* HBase tests the conditions even in an exclusive table. */
 	bool		unguarded;		/* HBase does not test that the cells of `state` keep their timestamps. */
 	int64		stamped_at;		/* Original time (ms) of a change that is written late, beneath newer ones; else 0. */
 	const rc_net_column_name *sentinel;	/* Column that every row has (HtableChangeOrigin.sentinel), or NULL. */
@@ -227,7 +228,7 @@ htable_change_moves_row(const HtableRowChange *row)
 static inline bool
 htable_change_is_unconditional(const HtableApply *apply, const HtableRowChange *row)
 {
-	return apply->exclusive_at != 0 && !row->may_be_stale;
+	return apply->exclusive_at != 0 && !row->may_be_stale && !row->keeps_conditions;
 }
 
 /* Returns the weakest row lock modes that a statement takes to make the change `net`. */

@@ -36,6 +36,8 @@ bool		htable_enable_early_lock = true;
 bool		htable_enable_recheck = true;
 bool		htable_enable_recent_rows = true;
 bool		htable_enable_commit_overlap = true;
+bool		htable_enable_unchanged_entries = true;
+bool		htable_enable_own_rows = true;
 bool		htable_consistent_reads = false;
 bool		htable_enable_single_row_commit = true;
 bool		htable_enable_exclusive = true;
@@ -178,7 +180,14 @@ htable_settings_init(void)
 					  "Locks the keys that SELECT ... FOR UPDATE names before their rows are read.",
 					  &htable_enable_early_lock);
 	define_enable_guc("htable_fdw.enable_commit_overlap",
-					  "Lets COMMIT look up and probe all its tables at once.", &htable_enable_commit_overlap);
+					  "Lets COMMIT look up and probe all its tables at once, and write exclusive ones together.",
+					  &htable_enable_commit_overlap);
+	define_enable_guc("htable_fdw.enable_unchanged_entries",
+					  "Skips the index maintenance for an UPDATE that writes the indexed values unchanged.",
+					  &htable_enable_unchanged_entries);
+	define_enable_guc("htable_fdw.enable_own_rows",
+					  "Reads a row by its key only once if the transaction has changed or locked it.",
+					  &htable_enable_own_rows);
 	define_enable_guc("htable_fdw.enable_recent_rows",
 					  "Reads a row only once if a time range has found all the columns that a query needs.",
 					  &htable_enable_recent_rows);

@@ -53,6 +53,7 @@ typedef struct HtableCommit
 	bool		uses_redo;		/* The rows are sent after the local commit. */
 	bool		changes_entries;	/* Some row needs new entries in an own index, or has old ones. */
 	bool		cannot_probe;	/* Only the writes will show whether HBase permits them. */
+	List	   *upsert_probes;	/* The probes that decide that, while a batch is being read. */
 	int			locking_rows;	/* Rows per batch during the locking step; 0 afterwards. */
 	HtableBatchPlan plan;		/* The batches of the other steps.  Without a context, it is not given the rows. */
 	StringInfoData last_key;	/* Holds `from` while the batch's memory is reset. */
@@ -163,7 +164,7 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 	{
 		part->has_upsert = true;
 		if (htable_pending_total_rows() > 1 || htable_xact_changed_local_tables())
-			commit->cannot_probe |= !htable_can_probe_upsert(part->apply, row);
+			commit->upsert_probes = htable_add_probes_of_upsert(commit->upsert_probes, part->apply, row);
 	}
 	if (commit->locking_rows > 0 && commit->plan.context != NULL)
 		htable_batch_plan_add(&commit->plan, commit->pending, part->apply, row);
@@ -216,6 +217,8 @@ read_next_batch_of_changes(Commit *commit)
 			commit->from = (rc_bytes) {(const uint8_t *) "", 0};
 		}
 	}
+	commit->cannot_probe |= !htable_run_probes(commit->upsert_probes);
+	commit->upsert_probes = NIL;
 	return true;
 }
 
@@ -545,6 +548,10 @@ check_conditions_of_batch(Commit *commit)
 	List	   *probes = NIL;
 	ListCell   *lc;
 
+	foreach(lc, htable_enable_commit_overlap && commit->uses_redo && commit->single_batch ? commit->parts : NIL)
+		probes = htable_add_probes_of_kinds(probes, ((CommitPart *) lfirst(lc))->apply,
+											htable_foresee_kinds_of_writes(((CommitPart *) lfirst(lc))->writes));
+	htable_start_probes(probes, 0);
 	foreach(lc, overlaps ? commit->parts : NIL)
 		htable_apply_start_lookup(((CommitPart *) lfirst(lc))->apply, ((CommitPart *) lfirst(lc))->rows);
 	foreach(lc, commit->parts)
@@ -573,7 +580,7 @@ check_conditions_of_batch(Commit *commit)
 		if (commit->states != NULL)
 			htable_row_states_write_to_file(commit->states, part->writes);
 	}
-	htable_run_probes(probes);
+	(void) htable_run_probes(probes);
 }
 
 static void
@@ -702,7 +709,32 @@ single_row_needs_redo(Commit *commit)
 
 	return is_logged(commit) &&
 		(htable_pending_total_rows() > 1 || !part->has_upsert ||
-		 htable_can_probe_upsert(part->apply, linitial(part->rows)));
+		 htable_run_probes(htable_add_probes_of_upsert(NIL, part->apply, linitial(part->rows))));
+}
+
+/*
+ * Prepares the only written row for being sent before the local commit, or returns false if it cannot be.  If a write
+ * that repeats indexed values arrived after a DELETE, it would revive the row without its entries, unless HBase tests
+ * its conditions.
+ */
+static bool
+protect_entries_from_late_row(const Commit *commit)
+{
+	ListCell   *lc;
+
+	foreach(lc, commit->parts)
+	{
+		const HtableApply *apply = ((CommitPart *) lfirst(lc))->apply;
+		const List *writes = ((CommitPart *) lfirst(lc))->writes;
+		HtableRowChange *row = writes != NIL && apply->indexes != NULL ? linitial(writes) : NULL;
+
+		if (row == NULL || !htable_change_may_write_columns(apply->indexes->cells, &row->net, false))
+			continue;
+		row->keeps_conditions = *htable_servers_can(apply->connection, apply->table_name, RC_CAN_FILTER_CONDITIONS,
+													&row->key, 1);
+		return row->keeps_conditions;
+	}
+	return true;
 }
 
 bool
@@ -724,7 +756,7 @@ htable_commit_choose_redo(HtableCommit *commit)
 	/* A single row is atomic by itself.  But if it arrived late, other writers would have maintained wrong entries. */
 	if (!has_writes ||
 		(commit->single_batch && !commit->changes_entries && writes == 1 && !htable_xact_changed_local_tables() &&
-		 !single_row_needs_redo(commit)))
+		 !single_row_needs_redo(commit) && protect_entries_from_late_row(commit)))
 		return false;
 	commit->uses_redo = !commit->cannot_probe &&
 		htable_redo_begin(commit->single_batch ? writes : htable_pending_total_rows(), commit->single_batch);

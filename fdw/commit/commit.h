@@ -161,10 +161,19 @@ extern List *htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row
 										 MemoryContext context);
 extern List *htable_add_probes_of_kinds(List *probes, const HtableApply *apply, const List *kinds);
 
-/* Sends the probes together, and raises the error with which HBase refuses one. */
-extern void htable_run_probes(const List *probes);
+/* Returns the kinds of writes that these rows have, whatever their lookup finds. */
+extern List *htable_foresee_kinds_of_writes(const List *rows);
 
-/* Returns false if the HBase user may not read, so that no probe can tell whether they may write this row. */
-extern bool htable_can_probe_upsert(const HtableApply *apply, const HtableRowChange *row);
+/* Adds the probes for a row without conditions, whose HBase user may lack the permission to read. */
+extern List *htable_add_probes_of_upsert(List *probes, const HtableApply *apply, const HtableRowChange *row);
+
+/* Sends some probes from this position on, without waiting. */
+extern void htable_start_probes(const List *probes, int first);
+
+/*
+ * Sends the probes together, and raises the error with which HBase refuses one.  Returns false if an HBase user may not
+ * read, so that no probe can tell whether they may write.
+ */
+extern bool htable_run_probes(const List *probes);
 
 #endif							/* HTABLE_COMMIT_H */

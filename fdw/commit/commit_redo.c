@@ -4,6 +4,9 @@
  *
  * XACT_EVENT_COMMIT precedes the release of locks, so other writers still wait while the rows are sent.  No table can
  * be read there, since that might raise an error; so a temporary file keeps a copy of the pieces.
+ *
+ * A small COMMIT sends the items of all its tables together, and completes them in the order of their responses.  Its
+ * locks on the tables make readers see the order of the first changes nonetheless (redo_wait.c).
  */
 #include "commit.h"
 #include "fdw/redo/backup_log.h"
@@ -22,6 +25,10 @@
 /* A COMMIT whose rows are all in memory needs no temporary file up to this size, as with the journal. */
 #define SMALL_COMMIT_BYTES	HTABLE_MAX_JOURNAL_ENTRY_BYTES
 
+/* Limits of a COMMIT whose items are sent together.  Each has a writer, which holds a copy of it. */
+#define MAX_ITEMS_IN_FLIGHT	16
+#define MAX_BYTES_IN_FLIGHT	ITEM_BYTES
+
 /* Where an item is, and where it goes. */
 typedef struct StoredItem
 {
@@ -32,6 +39,8 @@ typedef struct StoredItem
 	int			piece;
 	int			nrows;
 	bool		moves;			/* Some rows change their keys. */
+	bool		is_locked;		/* The COMMIT holds htable_redo_table_lock for it. */
+	rc_writer  *writer;			/* Has its actions while it is sent together with others; otherwise NULL. */
 } StoredItem;
 
 static struct
@@ -42,11 +51,14 @@ static struct
 	HtableRedoEntry entry;
 	int64		nrows;
 	int64		rows_per_range;
+	bool		is_small;		/* The COMMIT is one batch. */
+	bool		has_local_changes;
 	StringInfoData piece;		/* The items of the next piece.  After the commit record it holds one item. */
 	HtableTempFile *copy;
 	List	   *items;			/* StoredItems */
 
 	/* What htable_redo_before_commit prepares. */
+	bool		sends_together;
 	HtableRedoSender *sender;
 	HtableRedoMark mark;
 	HtableRedoSlot *slot;
@@ -57,10 +69,11 @@ static struct
 bool
 htable_redo_begin(int64 rows, bool is_small)
 {
-	bool		has_xid = TransactionIdIsValid(GetTopTransactionIdIfAny());
 	LOCKTAG		database = htable_redo_database_lock(MyDatabaseId);
 	MemoryContext caller;
 
+	running.is_small = is_small;
+	running.has_local_changes = TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if ((running.table = htable_redo_open(RowExclusiveLock)) == NULL)
 		return false;
 	(void) htable_redo_require_shared();
@@ -69,7 +82,7 @@ htable_redo_begin(int64 rows, bool is_small)
 	running.row_context = AllocSetContextCreate(running.context, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
 	running.entry.head = (HtableRedoHead) {
 		U64FromFullTransactionId(GetTopFullTransactionId()), htable_instant_now(), GetSystemIdentifier(), MyDatabaseId,
-		GetUserId(),.unsent = -1,.format = HTABLE_REDO_FORMAT,.has_local_changes = has_xid,
+		GetUserId(),.unsent = -1,.format = HTABLE_REDO_FORMAT,.has_local_changes = running.has_local_changes,
 		.awaits_standby = synchronous_commit > SYNCHRONOUS_COMMIT_LOCAL_FLUSH
 	};
 	/* Each further table needs a range of its own, so a large COMMIT plans with half of them. */
@@ -204,6 +217,31 @@ htable_log_writes_without_redo(HtableApply *apply, const List *rows)
 		htable_backup_log_actions(apply->connection, record);
 }
 
+static LOCKTAG
+table_lock_of(const StoredItem *stored)
+{
+	return htable_redo_table_lock(running.entry.head.id, htable_text_bytes(stored->table_name));
+}
+
+/* Chooses whether the items are sent together.  Readers must then wait for all but the last. */
+static void
+choose_to_send_together(void)
+{
+	int			n = list_length(running.items);
+
+	running.sends_together = htable_enable_commit_overlap && running.is_small && n > 1 && n <= MAX_ITEMS_IN_FLIGHT &&
+		htable_temp_length(running.copy) <= MAX_BYTES_IN_FLIGHT;
+	running.entry.head.has_local_changes |= running.sends_together;
+	for (int i = 0; running.sends_together && i < n - 1; i++)
+	{
+		StoredItem *stored = list_nth(running.items, i);
+		LOCKTAG		tag = table_lock_of(stored);
+
+		(void) LockAcquire(&tag, ExclusiveLock, false, false);
+		stored->is_locked = true;
+	}
+}
+
 void
 htable_redo_before_commit(void)
 {
@@ -212,6 +250,7 @@ htable_redo_before_commit(void)
 
 	if (running.items != NIL)
 	{
+		choose_to_send_together();
 		head->unsent = head->piece + 1;
 		store_piece();
 		running.sender = htable_redo_sender(head, palloc0_object(HtableRedoRest));
@@ -226,25 +265,70 @@ htable_redo_before_commit(void)
 
 /* ---- after the commit record ---- */
 
-static HtableRedoOutcome
-send_item(const StoredItem *stored)
+/* The item stays valid until the next is read. */
+static bool
+read_item(const StoredItem *stored, rc_journal_item *item)
 {
 	rc_bytes	bytes = htable_bytes_view(running.piece.data, stored->len);
+
+	return htable_temp_try_read(running.copy, stored->offset, (uint8 *) running.piece.data, stored->len) &&
+		rc_journal_next_item(&bytes, item);
+}
+
+static void
+queue_all_items(void)
+{
+	rc_journal_item item;
+	ListCell   *lc;
+
+	foreach(lc, running.items)
+	{
+		StoredItem *stored = lfirst(lc);
+
+		if (read_item(stored, &item))
+			stored->writer = htable_redo_queue(running.sender, stored->connection, stored->table_name, &item);
+	}
+}
+
+/* Waits until an item from this position on has its responses, and moves it to this position. */
+static void
+await_next_item(int first)
+{
+	StoredItem *displaced = list_nth(running.items, first);
+	rc_writer  *writers[MAX_ITEMS_IN_FLIGHT];
+	int			n = list_length(running.items) - first;
+	int			done;
+
+	Assert(n <= MAX_ITEMS_IN_FLIGHT);
+	for (int i = 0; i < n; i++)
+		writers[i] = ((StoredItem *) list_nth(running.items, first + i))->writer;
+	done = first + htable_redo_await_any(running.sender, displaced->connection, writers, n);
+	lfirst(list_nth_cell(running.items, first)) = list_nth(running.items, done);
+	lfirst(list_nth_cell(running.items, done)) = displaced;
+}
+
+static HtableRedoOutcome
+send_item(StoredItem *stored)
+{
+	LOCKTAG		tag = table_lock_of(stored);
 	HtableRedoOutcome outcome;
 	HtableRowStamper stamper;
 	rc_journal_item item;
 	rc_action	action;
 
-	if (!htable_temp_try_read(running.copy, stored->offset, (uint8 *) running.piece.data, stored->len) ||
-		!rc_journal_next_item(&bytes, &item))
+	if (!read_item(stored, &item))
 	{
 		running.sender->error = (rc_error) {.message = "a temporary file could not be read"};
 		return HTABLE_REDO_STOPPED;
 	}
+	running.sender->writer = stored->writer;
+	stored->writer = NULL;
 	outcome = htable_redo_send(running.sender, stored->connection, stored->table_name, &item);
 	stamper = htable_stamp_table(stored->connection, stored->table_name, stored->nrows);
 	while ((stamper.stamps_rows || stored->moves) && rc_redo_next_action(&item.change, &running.sender->space, &action))
 		htable_stamp_row(&stamper, action.row, (action.tag & HTABLE_REDO_MOVES) != 0);
+	if (stored->is_locked && outcome == HTABLE_REDO_SENT)
+		LockRelease(&tag, ExclusiveLock, false);
 	return outcome;
 }
 
@@ -258,7 +342,8 @@ abandon(int first, const char *reason, bool has_tried_all)
 	char		detail[HTABLE_LOG_LINE];
 	ListCell   *lc;
 
-	htable_redo_mark(running.mark, running.entry.head.unsent - failed->piece, keys);
+	/* Items that are sent together end in any order. */
+	htable_redo_mark(running.mark, running.entry.head.unsent - (running.sends_together ? 0 : failed->piece), keys);
 	htable_redo_record_failure(running.entry.head.id, ERRCODE_FDW_ERROR, reason, 0, keys);
 	running.slot->is_abandoned = true;
 	(void) htable_redo_start_worker(MyDatabaseId);
@@ -267,6 +352,7 @@ abandon(int first, const char *reason, bool has_tried_all)
 	{
 		const StoredItem *stored = lfirst(lc);
 
+		rc_writer_close(stored->writer, true);
 		htable_stamp_unknown_rows(stored->connection, stored->table_name, stored->moves);
 	}
 	htable_commit_report_set_all(HTABLE_ROW_UNKNOWN);
@@ -298,15 +384,19 @@ send_entry(void)
 	int			first_failed = -1;
 
 	/* A busy listener can get a notification at once.  Its queries wait for the rows, as after a local change. */
-	running.slot->has_local_changes = release_notify_lock() || running.entry.head.has_local_changes;
+	running.slot->has_local_changes = release_notify_lock() || running.has_local_changes;
 	if (!htable_commit_record_is_durable())
 	{
 		abandon(0, why.message, false);
 		return;
 	}
 	htable_host_is_after_commit = true;
+	if (running.sends_together)
+		queue_all_items();
 	for (int i = 0; i < list_length(running.items) && outcome != HTABLE_REDO_STOPPED; i++)
 	{
+		if (running.sends_together)
+			await_next_item(i);
 		outcome = send_item(list_nth(running.items, i));
 		if (outcome == HTABLE_REDO_SENT || first_failed >= 0)
 			continue;

@@ -6,7 +6,8 @@
  * other rows are written.  Normally one probe is sent for each table but the first, and a session remembers a success.
  * Once HBase has refused a write, all sessions probe the table at each COMMIT, for the Puts and the Deletes of each
  * column family, since a quota or a permission may concern only some of them.  So does a COMMIT that sends after the
- * commit record, unless another has just done so.
+ * commit record, unless another has just done so.  It sends the probes with its lookup, for the kinds of writes that
+ * do not depend on the lookup's result.
  */
 #include "commit.h"
 
@@ -14,7 +15,7 @@
 #define SMALL_VALUE_BYTES	1024
 
 /* Maximum number of probes that are sent together.  Each has a writer, and a value as large as a real one. */
-#define MAX_PROBES_IN_FLIGHT	16
+#define MAX_PROBES_IN_FLIGHT	32
 
 /* The Puts or the Deletes of a column family. */
 typedef struct KindOfWrite
@@ -31,6 +32,7 @@ typedef struct WriteProbe
 	KindOfWrite kind;
 	char	   *acceptance;		/* The name under which all sessions learn of a success, or NULL. */
 	bool		must_prove;		/* A denial is an error even if it may concern only the probe's read. */
+	bool		was_accepted;	/* Another COMMIT has just made this test, so nothing is sent. */
 	HtableProbe *sent;
 } WriteProbe;
 
@@ -41,7 +43,7 @@ send_probe(WriteProbe *probe)
 
 	if (probe->sent != NULL)
 		htable_advance_probe(probe->sent);
-	else
+	else if (!probe->was_accepted)
 		probe->sent = htable_start_write_probe(probe->apply->connection, probe->apply->table_name, probe->kind.row->key,
 											   (rc_column) {cell->family, cell->qualifier}, cell->type == RC_CELL_PUT,
 											   cell->value.len);
@@ -60,6 +62,8 @@ finish_probe(WriteProbe *probe)
 	bool		denied = false;
 	rc_error	why;
 
+	if (probe->was_accepted)
+		return true;
 	send_probe(probe);
 	(void) htable_await_probe(probe->sent, &why);
 	if (why.status == RC_OK)
@@ -95,6 +99,22 @@ find_kind_of_write(const List *kinds, const rc_cell *cell)
 	return NULL;
 }
 
+static List *
+note_kind_of_write(List *kinds, const HtableRowChange *row, const rc_cell *cell)
+{
+	KindOfWrite *kind = find_kind_of_write(kinds, cell);
+
+	if (kind == NULL)
+		kinds = lappend(kinds, kind = palloc0_object(KindOfWrite));
+	kind->latest = Max(kind->latest, (int64) cell->timestamp);
+	if (kind->row != NULL && cell->value.len <= Max(kind->cell.value.len, SMALL_VALUE_BYTES))
+		return kinds;
+	*kind = (KindOfWrite) {row, {.type = cell->type,.value.len = cell->value.len}, kind->latest};
+	kind->cell.family = htable_bytes_copy(cell->family);
+	kind->cell.qualifier = htable_bytes_copy(cell->qualifier);
+	return kinds;
+}
+
 /* A row's Puts come first, since some quotas allow only Deletes. */
 List *
 htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_action *action, MemoryContext context)
@@ -104,40 +124,63 @@ htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_ac
 	for (size_t m = action->nmutations; m-- > 0;)
 	{
 		for (size_t c = 0; c < action->mutations[m].ncells; c++)
-		{
-			const rc_cell *cell = &action->mutations[m].cells[c];
-			KindOfWrite *kind = find_kind_of_write(kinds, cell);
-
-			if (kind == NULL)
-				kinds = lappend(kinds, kind = palloc0_object(KindOfWrite));
-			kind->latest = Max(kind->latest, (int64) cell->timestamp);
-			if (kind->row != NULL && cell->value.len <= Max(kind->cell.value.len, SMALL_VALUE_BYTES))
-				continue;
-			*kind = (KindOfWrite) {row, {.type = cell->type,.value.len = cell->value.len}, kind->latest};
-			kind->cell.family = htable_bytes_copy(cell->family);
-			kind->cell.qualifier = htable_bytes_copy(cell->qualifier);
-		}
+			kinds = note_kind_of_write(kinds, row, &action->mutations[m].cells[c]);
 	}
 	MemoryContextSwitchTo(caller);
 	return kinds;
 }
 
-/* Returns NULL if HBase has just accepted this kind of write. */
-static WriteProbe *
-make_probe_unless_just_accepted(const HtableApply *apply, const KindOfWrite *kind, bool must_prove)
+/* A Delete is certain only if the change's conditions prove that there is a cell to delete. */
+List *
+htable_foresee_kinds_of_writes(const List *rows)
+{
+	List	   *kinds = NIL;
+	const ListCell *lc;
+
+	foreach(lc, rows)
+	{
+		const HtableRowChange *row = lfirst(lc);
+		const rc_netrow *net = &row->net;
+
+		for (const rc_net_cell *new = net->cells; new < net->cells + net->ncells; new++)
+		{
+			if (new->value.data != NULL)
+				kinds = note_kind_of_write(kinds, row, &(rc_cell) {
+					.family = new->family,.qualifier = new->qualifier,.value = new->value,.type = RC_CELL_PUT
+				});
+		}
+		for (const rc_net_families *exists = net->exists; exists < net->exists + net->nexists; exists++)
+		{
+			if (!exists->all && exists->n == 1 && rc_netrow_has_family(&net->emptied, exists->names[0]))
+				kinds = note_kind_of_write(kinds, row, &(rc_cell) {
+					.family = exists->names[0],.type = RC_CELL_DELETE_FAMILY
+				});
+		}
+	}
+	return kinds;
+}
+
+/* Adds a probe for a kind of write, unless the list has it. */
+static List *
+add_probe_of_kind(List *probes, const HtableApply *apply, const KindOfWrite *kind, bool must_prove)
 {
 	const rc_cell *cell = &kind->cell;
 	char	   *name = psprintf("%u %s %d %zu %.*s", htable_session_server(apply->connection),
 								htable_session_user(apply->connection), cell->type == RC_CELL_PUT,
 								Max(cell->value.len, SMALL_VALUE_BYTES), (int) cell->family.len, cell->family.data);
 	WriteProbe *probe;
+	ListCell   *lc;
 
-	if (htable_acceptance_is_recent(apply->table_name, htable_text_bytes(name)) &&
-		!htable_table_event_is_recent(apply->table_name, HTABLE_EVENT_REFUSAL))
-		return NULL;
+	foreach(lc, probes)
+	{
+		if (((WriteProbe *) lfirst(lc))->apply == apply && strcmp(((WriteProbe *) lfirst(lc))->acceptance, name) == 0)
+			return probes;
+	}
 	probe = palloc_object(WriteProbe);
 	*probe = (WriteProbe) {apply, *kind, name, must_prove};
-	return probe;
+	probe->was_accepted = htable_acceptance_is_recent(apply->table_name, htable_text_bytes(name)) &&
+		!htable_table_event_is_recent(apply->table_name, HTABLE_EVENT_REFUSAL);
+	return lappend(probes, probe);
 }
 
 List *
@@ -148,10 +191,8 @@ htable_add_probes_of_kinds(List *probes, const HtableApply *apply, const List *k
 	foreach(lc, kinds)
 	{
 		const KindOfWrite *kind = lfirst(lc);
-		WriteProbe *probe = make_probe_unless_just_accepted(apply, kind, true);
 
-		if (probe != NULL)
-			probes = lappend(probes, probe);
+		probes = add_probe_of_kind(probes, apply, kind, true);
 		if (kind->cell.type == RC_CELL_PUT && kind->latest > htable_instant_now() + RC_MAX_CLOCK_SKEW_MS)
 			htable_probe_timestamp(apply->connection, apply->table_name, kind->row->key,
 								   (rc_column) {kind->cell.family, kind->cell.qualifier}, kind->latest);
@@ -159,20 +200,17 @@ htable_add_probes_of_kinds(List *probes, const HtableApply *apply, const List *k
 	return probes;
 }
 
-bool
-htable_can_probe_upsert(const HtableApply *apply, const HtableRowChange *row)
+List *
+htable_add_probes_of_upsert(List *probes, const HtableApply *apply, const HtableRowChange *row)
 {
-	for (size_t i = 0; i < row->net.ncells; i++)
+	for (const rc_net_cell *cell = row->net.cells; cell < row->net.cells + row->net.ncells; cell++)
 	{
-		const rc_net_cell *cell = &row->net.cells[i];
 		KindOfWrite kind = {row, {.family = cell->family,.qualifier = cell->qualifier,.type = RC_CELL_PUT}};
-		WriteProbe *probe;
 
-		if ((i == 0 || !rc_bytes_equal(cell->family, cell[-1].family)) &&
-			(probe = make_probe_unless_just_accepted(apply, &kind, false)) != NULL && !finish_probe(probe))
-			return false;
+		if (cell == row->net.cells || !rc_bytes_equal(cell->family, cell[-1].family))
+			probes = add_probe_of_kind(probes, apply, &kind, false);
 	}
-	return true;
+	return probes;
 }
 
 /* Adds probes for up to max_probes kinds of writes, without their values. */
@@ -213,16 +251,25 @@ htable_add_probes_of_table(List *probes, const HtableApply *apply, const List *r
 }
 
 void
+htable_start_probes(const List *probes, int first)
+{
+	for (int i = first; i < Min(list_length(probes), first + MAX_PROBES_IN_FLIGHT) && htable_enable_commit_overlap; i++)
+		send_probe(list_nth(probes, i));
+}
+
+bool
 htable_run_probes(const List *probes)
 {
+	bool		all_have_proved = true;
+
 	for (int i = 0; i < list_length(probes); i++)
 	{
 		WriteProbe *probe = list_nth(probes, i);
 
-		for (int j = i; j < Min(list_length(probes), i + MAX_PROBES_IN_FLIGHT) && htable_enable_commit_overlap; j++)
-			send_probe(list_nth(probes, j));
-		(void) finish_probe(probe);
-		if (!probe->must_prove)
+		htable_start_probes(probes, i);
+		all_have_proved &= finish_probe(probe);
+		if (probe->acceptance == NULL)
 			htable_endpoint_learn(probe->apply->connection, probe->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 	}
+	return all_have_proved;
 }

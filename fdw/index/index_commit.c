@@ -122,15 +122,16 @@ htable_indexes_await_new_entries(void)
 		htable_index_set_flush(list_nth(xact.sets, i));
 }
 
-/* Returns false if nothing is left to remove, or if HBase has failed. */
-static bool
-remove_next_entries(HtableIndexSet *set)
+/* Sends the next round of removals without waiting. */
+static void
+start_removals(HtableIndexSet *set)
 {
 	int64		now = htable_instant_now();
 	int			sent = 0;
 	HtableQueuedEntry entry;
 	rc_error	ignored;
 
+	set->removals = HTABLE_REMOVALS_FAILED;
 	htable_session_hurry(set->connection, REMOVAL_TIMEOUT_MS);
 	htable_foreach_index(each, set)
 	{
@@ -138,16 +139,26 @@ remove_next_entries(HtableIndexSet *set)
 		{
 			if (!htable_entry_send(set, each, (rc_bytes) {entry.bytes, entry.len}, RC_CELL_DELETE_FAMILY,
 								   Min(Max(entry.timestamp, now - MAX_CLOCK_STEP_MS), now - 1), &ignored))
-				return false;
+				return;
 		}
 	}
 	htable_index_set_start_flush(set);
+	set->removals = sent;
+}
+
+/* Returns false if nothing is left to remove, or if HBase has failed. */
+static bool
+await_removals(HtableIndexSet *set)
+{
+	rc_error	ignored;
+
+	htable_session_hurry(set->connection, REMOVAL_TIMEOUT_MS);
 	htable_foreach_index(each, set)
 	{
-		if (!htable_entries_flush(each, &ignored))
+		if (set->removals == HTABLE_REMOVALS_FAILED || !htable_entries_flush(each, &ignored))
 			return false;
 	}
-	return sent == REMOVALS_PER_ROUND;
+	return set->removals == REMOVALS_PER_ROUND;
 }
 
 void
@@ -155,10 +166,14 @@ htable_indexes_remove_obsolete(void)
 {
 	ListCell   *lc;
 
+	foreach(lc, htable_enable_commit_overlap ? xact.sets : NIL)
+		start_removals(lfirst(lc));
 	foreach(lc, xact.sets)
 	{
-		while (remove_next_entries(lfirst(lc)))
-			continue;
+		if (!htable_enable_commit_overlap)
+			start_removals(lfirst(lc));
+		while (await_removals(lfirst(lc)))
+			start_removals(lfirst(lc));
 		htable_session_set_deadline(((HtableIndexSet *) lfirst(lc))->connection);
 	}
 }

@@ -247,14 +247,6 @@ htable_entry_of_row(const HtableIndexSet *set, const HtableIndex *index, rc_byte
 	return entry_of_cells(set, index, key, cells, must_exist);
 }
 
-const rc_net_compared *
-htable_find_compared_cell(const rc_netrow *net, const HtableColumn *column)
-{
-	return net->ncompared == 0 ? NULL :
-		bsearch(&((rc_net_compared) {column->family, column->qualifier}), net->compared, net->ncompared,
-				sizeof(rc_net_compared), htable_column_order);
-}
-
 /* Collects the indexed cells that a change writes or compares.  Returns false if another one may exist. */
 static bool
 find_known_cells(const HtableIndex *index, const rc_netrow *net, rc_bytes *cells)
@@ -280,7 +272,7 @@ htable_entry_after_change(const HtableIndexSet *set, const HtableIndex *index, r
 
 	if (rc_netrow_has_any_family(&net->emptied) || rc_netrow_has_any_family(&net->absent))
 		*entry = htable_entry_of_row(set, index, key, NULL, net, true);
-	else if (htable_change_may_move_entry(index->columns, net) && find_known_cells(index, net, cells))
+	else if (htable_change_may_write_columns(index->columns, net, false) && find_known_cells(index, net, cells))
 		*entry = entry_of_cells(set, index, key, cells, true);
 	else
 		return false;

@@ -96,32 +96,6 @@ may_complete_value(const HtableIndex *index, const rc_netrow *net)
 	return has_value;
 }
 
-/* Does the change write the index's cells only for the sake of other columns that are packed into them? */
-static bool
-keeps_indexed_elements(const HtableIndex *index, const rc_netrow *net)
-{
-	bool		keeps = false;
-	ListCell   *lc;
-
-	foreach(lc, rc_netrow_has_any_family(&net->emptied) ? NIL : index->columns)
-	{
-		const HtableColumn *column = lfirst(lc);
-		const rc_net_cell *written = rc_net_find_cell(net, column->family, column->qualifier);
-		const rc_net_compared *read = column->element > 0 ? htable_find_compared_cell(net, column) : NULL;
-		rc_bytes	old = read != NULL ? read->value : (rc_bytes) {0};
-		rc_bytes	new = written != NULL ? written->value : (rc_bytes) {0};
-
-		if (written == NULL)
-			continue;
-		keeps = old.data != NULL && new.data != NULL && htable_take_value_of_column(column, &old) &&
-			htable_take_value_of_column(column, &new) &&
-			(old.data != NULL && new.data != NULL ? rc_bytes_equal(old, new) : old.data == new.data);
-		if (!keeps)
-			break;
-	}
-	return keeps;
-}
-
 static void
 note_change_in_index(HtableIndexSet *set, HtableMaintainedIndex *in, CommandId command, rc_bytes key,
 					 const rc_netrow *net)
@@ -155,7 +129,7 @@ htable_indexes_note_change(HtableIndexSet *set, CommandId command, uint64 epoch,
 		htable_pending_note_epoch(htable_pending_find(set->table->serverid, set->table->table_name), epoch);
 	htable_foreach_index(each, set)
 	{
-		if (htable_change_may_move_entry(each->index->columns, net) && !keeps_indexed_elements(each->index, net))
+		if (htable_change_may_write_columns(each->index->columns, net, true))
 			note_change_in_index(set, each, command, key, net);
 	}
 	MemoryContextReset(MemoryContextSwitchTo(caller));

@@ -29,6 +29,8 @@ typedef struct HtableMaintainedIndex
 	keymap_hash *holders;		/* For each reserved value, the key (rc_bytes *) of the row that has it, or NULL. */
 } HtableMaintainedIndex;
 
+#define HTABLE_REMOVALS_FAILED	(-1)
+
 /* The indexes of one foreign table, for one statement or COMMIT. */
 typedef struct HtableIndexSet
 {
@@ -39,6 +41,7 @@ typedef struct HtableIndexSet
 	List	   *cells;			/* The indexed HtableColumns that are cells. */
 	bool		has_unique;
 	bool		table_is_checked;	/* The statement has checked the TTLs and permissions of the HBase table. */
+	int			removals;		/* Number of obsolete entries in the last round, or HTABLE_REMOVALS_FAILED. */
 	keymap_hash *late_changes;	/* The rc_netrows of an incomplete commit by row key, while it is being finished. */
 	int			n;
 	HtableMaintainedIndex indexes[FLEXIBLE_ARRAY_MEMBER];
@@ -79,9 +82,6 @@ extern const rc_row **htable_read_indexed_cells(const HtableIndexSet *set, const
 extern HtableIndexEntry htable_entry_of_row(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key,
 											const rc_row *stored, const rc_netrow *net, bool must_exist);
 extern HtableIndexEntry htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot);
-
-/* Returns a change's condition on the column's cell, or NULL. */
-extern const rc_net_compared *htable_find_compared_cell(const rc_netrow *net, const HtableColumn *column);
 
 /* Derive a row's entry from a change and its conditions alone.  If these do not suffice, return false or no entry. */
 extern bool htable_entry_after_change(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key,

@@ -59,6 +59,15 @@ fail(HtableRedoSender *sender, rc_status status, const char *message)
 	return RC_FAILED;
 }
 
+/* Handles an interrupted wait.  Returns false if it must end. */
+static bool
+keeps_waiting(HtableRedoSender *sender, HtableConnection *connection)
+{
+	CHECK_FOR_INTERRUPTS();
+	htable_redo_worker_poll();
+	return !(QueryCancelPending || ProcDiePending) || htable_session_now(connection) - sender->heard_at < PATIENCE_MS;
+}
+
 /* Handles the status of a call of the writer.  *applied is the number of actions that were applied before it. */
 static bool
 must_repeat_call(HtableRedoSender *sender, HtableConnection *connection, rc_status status, uint64 *applied)
@@ -67,13 +76,11 @@ must_repeat_call(HtableRedoSender *sender, HtableConnection *connection, rc_stat
 
 	if (status != RC_INTERRUPTED)
 		return false;
-	CHECK_FOR_INTERRUPTS();
-	htable_redo_worker_poll();
 	rc_writer_get_stats(sender->writer, &stats);
 	if (stats.applied > *applied)
 		sender->heard_at = htable_session_now(connection);
 	*applied = stats.applied;
-	if (!(QueryCancelPending || ProcDiePending) || htable_session_now(connection) - sender->heard_at < PATIENCE_MS)
+	if (keeps_waiting(sender, connection))
 		return true;
 	(void) fail(sender, status, "the wait for HBase was canceled");
 	return false;
@@ -106,15 +113,22 @@ take_results(HtableRedoSender *sender, rc_bytes table, rc_outcome worst)
 	return worst;
 }
 
+/* Opens sender->writer, gives it the item's actions, and returns the worst outcome so far. */
 static rc_outcome
-send_once(HtableRedoSender *sender, HtableConnection *connection, const rc_journal_item *item)
+add_actions(HtableRedoSender *sender, HtableConnection *connection, const rc_journal_item *item,
+			rc_endpoint_state endpoint)
 {
+	rc_writer_config config = {.durability = item->durability,.endpoint = endpoint};
 	bool		joins = !sender->skips_refused && !rc_bytes_equal(item->key, item->last_key) &&
-		rc_writer_endpoint(sender->writer) != RC_ENDPOINT_ABSENT;
+		endpoint != RC_ENDPOINT_ABSENT;
 	rc_outcome	worst = RC_APPLIED;
 	uint64		applied = 0;
 	rc_status	status;
 
+	htable_session_set_deadline(connection);
+	if (rc_writer_open(htable_session_client(connection), item->table, &config, &sender->writer,
+					   &sender->error) != RC_OK)
+		return RC_FAILED;
 	for (rc_bytes rest = item->change; rest.len > 0;)
 	{
 		rc_action	action;
@@ -131,10 +145,59 @@ send_once(HtableRedoSender *sender, HtableConnection *connection, const rc_journ
 		if ((worst = take_results(sender, item->table, worst)) == RC_FAILED || status != RC_OK)
 			return RC_FAILED;
 	}
+	return worst;
+}
+
+static rc_outcome
+await_outcomes(HtableRedoSender *sender, HtableConnection *connection, const rc_journal_item *item, rc_outcome worst)
+{
+	uint64		applied = 0;
+	rc_status	status;
+
 	do
 		status = rc_writer_flush(sender->writer, &sender->error);
 	while (must_repeat_call(sender, connection, status, &applied));
 	return status != RC_OK ? RC_FAILED : take_results(sender, item->table, worst);
+}
+
+/* The COMMIT's HtableSender has made the cache's entry, so this allocates nothing after the commit record. */
+static rc_endpoint_state
+cached_endpoint(HtableConnection *connection, const char *table_name)
+{
+	bool		has_endpoint;
+
+	if (!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ROWS, &has_endpoint))
+		return RC_ENDPOINT_UNKNOWN;
+	return has_endpoint ? RC_ENDPOINT_PRESENT : RC_ENDPOINT_ABSENT;
+}
+
+rc_writer *
+htable_redo_queue(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
+				  const rc_journal_item *item)
+{
+	rc_writer  *writer = NULL;
+
+	sender->queued_at = sender->heard_at = htable_session_now(connection);
+	if (add_actions(sender, connection, item, cached_endpoint(connection, table_name)) == RC_APPLIED)
+		writer = sender->writer;
+	else
+		rc_writer_close(sender->writer, true);
+	sender->writer = NULL;
+	return writer;
+}
+
+int
+htable_redo_await_any(HtableRedoSender *sender, HtableConnection *connection, rc_writer *const *writers, int n)
+{
+	size_t		done;
+
+	while (rc_writer_flush_any(writers, n, &done, &sender->error) != RC_OK)
+	{
+		if (!keeps_waiting(sender, connection))
+			return 0;
+	}
+	sender->heard_at = htable_session_now(connection);
+	return (int) done;
 }
 
 /* An item above this size is sent in plain batches after so many lost responses. */
@@ -146,24 +209,20 @@ static bool
 send_until_answered(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
 					const rc_journal_item *item)
 {
-	rc_writer_config config = {.durability = item->durability};
-	int64		began = sender->heard_at = htable_session_now(connection);
-	int			losses = 0;
-	bool		has_endpoint;
+	int64		began = sender->writer != NULL ? sender->queued_at : (sender->heard_at = htable_session_now(connection));
+	rc_endpoint_state endpoint = cached_endpoint(connection, table_name);
 
-	/* The COMMIT's HtableSender has made the cache's entry, so this allocates nothing after the commit record. */
-	if (htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ROWS, &has_endpoint))
-		config.endpoint = has_endpoint ? RC_ENDPOINT_PRESENT : RC_ENDPOINT_ABSENT;
-	htable_session_set_deadline(connection);
-	while (rc_writer_open(htable_session_client(connection), item->table, &config, &sender->writer,
-						  &sender->error) == RC_OK)
+	for (int losses = 1;; losses++)
 	{
-		rc_outcome	outcome = send_once(sender, connection, item);
-		int64		spent = htable_session_now(connection) - began;
+		rc_outcome	outcome = sender->writer != NULL ? RC_APPLIED : add_actions(sender, connection, item, endpoint);
+		int64		spent;
 
-		if (config.endpoint != rc_writer_endpoint(sender->writer))
-			htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_ROWS,
-								  (config.endpoint = rc_writer_endpoint(sender->writer)) == RC_ENDPOINT_PRESENT);
+		if (outcome != RC_FAILED)
+			outcome = await_outcomes(sender, connection, item, outcome);
+		spent = htable_session_now(connection) - began;
+		if (sender->writer != NULL && endpoint != rc_writer_endpoint(sender->writer) &&
+			(endpoint = rc_writer_endpoint(sender->writer)) != RC_ENDPOINT_UNKNOWN)
+			htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_ROWS, endpoint == RC_ENDPOINT_PRESENT);
 		rc_writer_close(sender->writer, outcome == RC_FAILED);
 		sender->writer = NULL;
 		if (outcome != RC_UNKNOWN ||
@@ -171,11 +230,10 @@ send_until_answered(HtableRedoSender *sender, HtableConnection *connection, cons
 					 htable_session_options(connection)->operation_timeout))
 			return outcome == RC_APPLIED;
 		/* A server may reset the connection of an oversized request before its answer can be read. */
-		if (item->change.len > MIN_OVERSIZED_BYTES && ++losses == MAX_LOST_JOINT_CALLS)
-			config.endpoint = RC_ENDPOINT_ABSENT;
+		if (item->change.len > MIN_OVERSIZED_BYTES && losses == MAX_LOST_JOINT_CALLS)
+			endpoint = RC_ENDPOINT_ABSENT;
 		htable_host_pause(htable_session_host(connection), began + spent + Min(MIN_PAUSE_MS + spent, MAX_PAUSE_MS));
 	}
-	return false;
 }
 
 bool

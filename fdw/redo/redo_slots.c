@@ -330,3 +330,10 @@ htable_redo_unlock(int64 id)
 
 	LockRelease(&tag, ExclusiveLock, false);
 }
+
+LOCKTAG
+htable_redo_table_lock(int64 id, rc_bytes table)
+{
+	return htable_lock_tag(HTABLE_LOCK_CLASS_REDO_TABLE, InvalidOid,
+						   (uint64) hash_bytes(table.data, (int) table.len) << 32 | (uint32) id);
+}

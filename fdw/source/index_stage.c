@@ -554,6 +554,7 @@ restrict_read_to_keys(const HtableScanDesc *desc, HtableRequest *request, const 
 	read->expected = RC_EXPECT_PRESENT;
 	request->nranges = (int) read->nranges;
 	request->listed = (HtableListedRows) {search->index, read->ranges, request->nranges};
+	htable_omit_keys_of_own_rows(desc, request);
 	if (search->batch == NULL)
 		return;
 	request->batch->is_partial = true;

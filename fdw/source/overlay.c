@@ -3,8 +3,9 @@
  *		The stage that merges the transaction's uncommitted changes into the rows of a scan.
  *
  * The read from HBase runs as planned, with its filter, and the rows that the transaction has changed are dropped from
- * it.  The changed rows are read by their keys, in batches, and merged in key order with their changes applied.
- * HBase has not tested their new values, so the pushed-down quals are rechecked on them.
+ * it; a list of keys omits them in advance.  The changed rows are read by their keys, in batches, and merged in key
+ * order with their changes applied.  HBase has not tested their new values, so the pushed-down quals are rechecked on
+ * them.
  *
  * A row that the transaction has inserted, or replaced, is not read at all.  Nor is one that a secondary index rules
  * out.
@@ -157,6 +158,26 @@ collect_listed_keys(UncommittedOverlay *overlay)
 		overlay->keys[overlay->nkeys] = overlay->listed.keys[overlay->nkeys].start;
 }
 
+void
+htable_omit_keys_of_own_rows(const HtableScanDesc *desc, HtableRequest *request)
+{
+	rc_read    *read = &request->read;
+	rc_range   *kept;
+	size_t		n = 0;
+
+	/* The ranges of a read that merges salt buckets lack the salt.  A list of salted keys has it. */
+	if (!request->omits_own_rows || read->salt_buckets > 0)
+		return;
+	kept = palloc_extended(sizeof(rc_range) * read->nranges, MCXT_ALLOC_HUGE);
+	for (const rc_range *range = read->ranges; range < read->ranges + read->nranges; range++)
+	{
+		if (!range_is_single_key(range) || !htable_pending_has(desc->pending, range->start, desc->command))
+			kept[n++] = *range;
+	}
+	read->ranges = kept;
+	read->nranges = n;
+}
+
 static bool
 overlay_stage_open(HtableSource *source, HtableRequest *request)
 {
@@ -189,13 +210,15 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 	overlay->nbatch = overlay->next = 0;
 	overlay->batch_limit = FIRST_BATCH_CHANGED_ROWS;
 	overlay->stored = NULL;
-	overlay->ended = false;
 	set_current_key_range(overlay, read->reversed ? overlay->nranges - 1 : 0);
 	/* Raise the limit, since the rows that the transaction has changed are dropped from HBase's result here. */
 	if (read->limit > 0)
 		read->limit += (uint64) htable_count_changed_rows(overlay->pending);
 	request->listed.index = NULL;
-	if (!htable_source_open(source->input, request))
+	request->omits_own_rows = htable_enable_own_rows;
+	htable_omit_keys_of_own_rows(source->desc, request);
+	overlay->ended = read->nranges == 0 && overlay->nranges > 0;
+	if (!overlay->ended && !htable_source_open(source->input, request))
 		return false;
 	overlay->listed = request->listed;
 	caller = MemoryContextSwitchTo(overlay->context);

@@ -419,6 +419,51 @@ rc_writer_flush(rc_writer *writer, rc_error *err)
 	return status;
 }
 
+/* Does for all writers what needs no wait.  Returns the position of the first one without open actions, or n. */
+static size_t
+advance_all(rc_writer *const *writers, size_t n)
+{
+	size_t		done = n;
+
+	for (size_t i = 0; i < n; i++)
+	{
+		rc_writer  *writer = writers[i];
+
+		if (writer != NULL)
+		{
+			if (writers[0] == NULL || writer->client != writers[0]->client)
+				rc_client_look(writer->client);
+			writer->is_flushing = true;
+			rc_writer_start_flush(writer);
+			writer->is_flushing = writer->open > 0;
+		}
+		if (done == n && (writer == NULL || writer->open == 0))
+			done = i;
+	}
+	return done;
+}
+
+rc_status
+rc_writer_flush_any(rc_writer *const *writers, size_t n, size_t *done, rc_error *err)
+{
+	rc_status	status = RC_OK;
+
+	RC_ASSERT(n > 0);
+	while (status == RC_OK && (*done = advance_all(writers, n)) == n)
+	{
+		for (size_t i = 1; i < n; i++)
+		{
+			if (writers[i]->client == writers[0]->client)
+				want(writers[i]);
+		}
+		status = wait(writers[0], err);
+		/* The time of this wait counts against the actions of all. */
+		for (size_t i = 0; i < n; i++)
+			leave(writers[i]);
+	}
+	return status;
+}
+
 rc_endpoint_state
 rc_writer_endpoint(const rc_writer *writer)
 {

@@ -107,7 +107,7 @@ sub sent_together
 	$gate->run($db, "BEGIN; $changes; SELECT pg_sleep(0.2)", sub { });
 	$gate->run($db, 'COMMIT', sub {
 		my $request = $_[3];
-		return if $of_probes && $request !~ /may this be written/;
+		return if $of_probes xor $request =~ /may this be written/;
 		return if now_ms() - ($began //= now_ms()) > RPC_TIMEOUT_MS * 2 / 3;
 		push @sent, grep { index($request, $tables[ $_ - 1 ]) >= 0 } 1 .. 3;
 		return @sent == 1 ? 'hang' : undef;

@@ -55,7 +55,9 @@ sub run
 	$db->do($sql, { pg_async => PG_ASYNC });
 	until (eval { $db->pg_ready } // 1)
 	{
-		for my $socket ($self->{select}->can_read(POLL_INTERVAL_S))
+		my @readable = $self->{select}->can_read($self->POLL_INTERVAL_S);
+		$self->when_quiet($db) if !@readable;
+		for my $socket (@readable)
 		{
 			if (grep { $_ == $socket } values %{ $self->{listeners} }) { $self->_accept($socket) }
 			else                                                       { $self->_receive($socket) }
@@ -64,6 +66,9 @@ sub run
 	my $state = sqlstate_of($db, sub { $db->pg_result });
 	return ($state, $state eq '' ? '' : $db->errstr);
 }
+
+# Is called while a statement runs and nothing arrives.
+sub when_quiet { return }
 
 # Returns how many calls of a method the last statement has made.
 sub calls { return $_[0]{counts}{ $_[1] } // 0 }

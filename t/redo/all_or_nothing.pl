@@ -2,6 +2,7 @@
 #
 # Each transaction takes an amount from table "debit", adds it to "credit", and inserts a local row.  The second write
 # passes a proxy, where the COMMIT is cut.  The background worker is read-only, so that statements finish the COMMITs.
+# With HTABLE_TEST_LAYOUT=packed, the amounts are packed into the row marker.
 use strict;
 use warnings;
 
@@ -24,12 +25,16 @@ $t->htool(map { "create\t$_\tcf" } values %hbase);
 $t->make_server($pg->db, 'direct', write_mode => 'transaction');
 $t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
 
+my $is_packed = ($ENV{HTABLE_TEST_LAYOUT} // '') eq 'packed';
+
 sub declare
 {
 	my ($db, $name, $table, $server, $options) = @_;
-	return $db->do(qq{CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE "C", n int, note text)}
-		. " SERVER $server OPTIONS (table_name '$hbase{$table}', family 'cf', row_marker 'cf:_', "
-		. ($options // q{exclusive 'on'}) . ')');
+	my $packs = $is_packed && $table ne 'large' && $name ne 'blind';
+	return $db->do(qq{CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE "C", n int}
+		. ($packs ? q{ OPTIONS (column '_', encoding 'postgres', element '1')} : '')
+		. ", note text) SERVER $server OPTIONS (table_name '$hbase{$table}', family 'cf', "
+		. ($is_packed && $name eq 'blind' ? '' : q{row_marker 'cf:_', }) . ($options // q{exclusive 'on'}) . ')');
 }
 declare($pg->db, @$_) for [qw(debit debit direct)], [qw(credit credit gated)], [qw(seen credit direct)],
 	[qw(large large direct)], [ qw(blind credit direct), q{write_mode 'through', insert_mode 'upsert'} ],
@@ -52,7 +57,9 @@ sub through_gate { my ($sql, $db) = @_; return ($gate->run($db // $pg->db, $sql 
 # Returns this round's values as HBase's Java client reads them, its local rows, and the number of unsent COMMITs.
 sub stored
 {
-	return join ' ', (map { /^$round\tcf\tn\t.*\t(.*)$/ } map { $t->htool("dump\t$hbase{$_}") } qw(debit credit)),
+	my @cells = map { $t->htool("dump\t$hbase{$_}") } qw(debit credit);
+	return join ' ', (map { /^$round\tcf\tn\t.*\t(.*)$/ } @cells),
+		(map { ord } map { /^$round\tcf\t_\t.*\t.*\\x80(?:\\x00){2}(.)/ } @cells),
 		$pg->value("SELECT count(*) FROM audit WHERE n = $round"), entries();
 }
 
@@ -61,7 +68,8 @@ sub begin_transfer
 	my ($before, $after) = map { $_ // '' } @_[ 0, 1 ];
 	$committer = $pg->session;
 	$round++;
-	$t->htool(map { put($hbase{$_}, $round, 'cf', 'n', 100) } qw(debit credit));
+	if ($is_packed) { $pg->run(map {"INSERT INTO $_ VALUES ('$round', 100)"} qw(debit seen)) }
+	else            { $t->htool(map { put($hbase{$_}, $round, 'cf', 'n', 100) } qw(debit credit)) }
 	return through_gate("BEGIN; $before; UPDATE debit SET n = n - 1 WHERE k = '#'; INSERT INTO audit VALUES (#);"
 		. " UPDATE credit SET n = n + 1, note = 'cut here' WHERE k = '#'; $after", $committer)
 		&& die $committer->errstr, "\n";
@@ -116,7 +124,8 @@ begin_transfer();
 like(commit_with(sub { 'request' }), $delayed, 'so does an outage');
 $pg->run('ALTER SERVER gated OPTIONS (DROP operation_timeout)');
 is(outcome($pg->db, q{SELECT operation, outcome, cell_names::text FROM htable_incomplete_commits,}
-	. ' htable_commit_rows(id)'), 'UPDATE,unknown,{cf:_,cf:n,cf:note}; UPDATE,unknown,{cf:_,cf:n}',
+	. ' htable_commit_rows(id)'),
+	'UPDATE,unknown,{cf:_,cf:n,cf:note}; UPDATE,unknown,{cf:_,cf:n}' =~ s/,cf:n\b/$is_packed ? '' : ',cf:n'/ger,
 	'htable_commit_rows shows its rows');
 is(state_of($pg->db, q{UPDATE seen SET n = 0 WHERE k < '3'; UPDATE debit SET n = 0 WHERE k = '1'}) . entries(), 1,
 	'statements on other keys do not wait for it');
@@ -186,8 +195,11 @@ for my $setting (qw(off on))
 	$other->do("SET htable_fdw.consistent_reads = $setting");
 	through_gate(q{BEGIN; UPDATE debit SET n = n - 1 WHERE k = '#';}
 		. q{ UPDATE credit SET n = n + 1, note = 'cut here' WHERE k = '#'}, $committer);
-	commit_with(sub { waits($other, q{SELECT FROM debit d JOIN seen c USING (k) WHERE k = '#' AND d.n + c.n = 200});
-		return });
+	commit_with(sub {
+		eventually(sub { stored() =~ /^@{[ $setting eq 'on' ? 97 : 98 ]} / });
+		waits($other, q{SELECT FROM debit d JOIN seen c USING (k) WHERE k = '#' AND d.n + c.n = 200});
+		return;
+	});
 	is($other->pg_result + 0, $setting eq 'on' ? 1 : 0, "a query sees a whole transfer only if set: $setting");
 }
 $other->do('BEGIN; DECLARE open CURSOR FOR TABLE debit');
