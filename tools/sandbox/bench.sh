@@ -15,7 +15,7 @@ bench_settings() {
     if [ -n "${HTABLE_SECURE:-}" ]; then HTABLE_PHOENIX=''; fi
     for argument in "$@"; do
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
-        case $argument in --no-phoenix | --instructions | --move | --backup | --scale-out | --last-release) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
+        case $argument in --no-phoenix | --instructions | --layouts | --move | --backup | --scale-out | --last-release) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
     # Indexes need Phoenix's WAL codec, which the other benchmarks shall not pay for.
     if [[ " $* " == *' --indexes '* ]]; then
@@ -53,7 +53,7 @@ bench_main() {
         ycsb_build
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
-    if [ "${1:-}" = --last-release ]; then bench_release "$(release_last)"; fi
+    case ${1:-} in --last-release | --layouts) bench_release "$(release_last)" ;; esac
     case ${1:-} in --tpch | --last-release) bench_tpch "$@" ;; esac
     if [ "${1:-}" = --files ]; then bench_files "${@:2}"; fi
     if [ "${1:-}" = --storage ]; then
