@@ -73,7 +73,10 @@ htable_indexes_begin_commit(HtableConnection *connection, HtablePending *pending
 	caller = switch_to_transaction();
 	set = htable_index_set_of_table(connection, relid);
 	if (set != NULL)
+	{
+		set->skips_same_values = htable_enable_unchanged_entries && !xact.distrusts_stored_entries;
 		xact.sets = lappend(xact.sets, set);
+	}
 	/* Conditions cannot replace locks here, since they cover only the written cells. */
 	if (set != NULL && htable_pending_total_rows() > HTABLE_COMMIT_MAX_ROW_LOCKS)
 		htable_lock_whole_table_at_commit(pending);
@@ -99,7 +102,7 @@ htable_indexes_add_change(HtableIndexSet *set, rc_bytes key, const rc_row *store
 		HtableIndexEntry old;
 		HtableIndexEntry new;
 
-		if (!htable_change_may_move_entry(each->index->columns, net))
+		if (!htable_change_may_write_columns(each->index->columns, net, set->skips_same_values))
 			continue;
 		old = htable_entry_of_row(set, each->index, key, stored, NULL, false);
 		new = htable_entry_of_row(set, each->index, key, stored, net, true);

@@ -40,6 +40,7 @@ typedef struct HtableIndexSet
 	HtableMapping *table;		/* Its indexed columns have no domains, so decoding them runs no user's code. */
 	List	   *cells;			/* The indexed HtableColumns that are cells. */
 	bool		has_unique;
+	bool		skips_same_values;	/* At COMMIT: a row whose indexed values stay has its entries already. */
 	bool		table_is_checked;	/* The statement has checked the TTLs and permissions of the HBase table. */
 	int			removals;		/* Number of obsolete entries in the last round, or HTABLE_REMOVALS_FAILED. */
 	keymap_hash *late_changes;	/* The rc_netrows of an incomplete commit by row key, while it is being finished. */
@@ -65,7 +66,7 @@ extern const char *htable_index_table_creator(HtableConnection *connection, cons
 static inline bool
 htable_change_affects_indexes(const HtableIndexSet *set, const rc_netrow *net)
 {
-	return unlikely(set != NULL) && htable_change_may_move_entry(set->cells, net);
+	return unlikely(set != NULL) && htable_change_may_write_columns(set->cells, net, set->skips_same_values);
 }
 
 /* Makes a lookup also return the indexed values, and whether the rows exist. */

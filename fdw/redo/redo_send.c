@@ -209,9 +209,11 @@ static bool
 send_until_answered(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
 					const rc_journal_item *item)
 {
-	int64		began = sender->writer != NULL ? sender->queued_at : (sender->heard_at = htable_session_now(connection));
+	int64		began = sender->queued_at;
 	rc_endpoint_state endpoint = cached_endpoint(connection, table_name);
 
+	if (sender->writer == NULL)
+		began = sender->heard_at = htable_session_now(connection);
 	for (int losses = 1;; losses++)
 	{
 		rc_outcome	outcome = sender->writer != NULL ? RC_APPLIED : add_actions(sender, connection, item, endpoint);

@@ -181,15 +181,12 @@ htable_shows_current_rows_by_key(const HtableMapping *mapping)
 /* Returns a change's condition on the column's cell, or NULL. */
 extern const rc_net_compared *htable_find_compared_cell(const rc_netrow *net, const HtableColumn *column);
 
-/* May the change create or delete its row, or write the cell of one of these HtableColumns? */
+/*
+ * May the change create or delete its row, or write one of these HtableColumns?  With `ignores_same_values`, a write
+ * does not count if the change's conditions prove that it repeats the stored value, as for the other columns of a
+ * packed cell.
+ */
 extern bool htable_change_may_write_columns(const List *columns, const rc_netrow *net, bool ignores_same_values);
-
-/* A written cell need not change its column: an UPDATE of a packed row repeats the values of all other columns. */
-static inline bool
-htable_change_may_move_entry(const List *columns, const rc_netrow *net)
-{
-	return htable_change_may_write_columns(columns, net, htable_enable_unchanged_entries);
-}
 
 /* Returns the cell columns that a statement must read for own indexes: for a DELETE, or an UPDATE of `written`. */
 extern Bitmapset *htable_columns_read_for_indexes(const HtableMapping *table, CmdType operation,

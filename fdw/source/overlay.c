@@ -359,7 +359,7 @@ changed_row_may_match(UncommittedOverlay *overlay, const HtableVisibleChange *se
 	const HtableListedRows *listed = &overlay->listed;
 
 	return listed->index == NULL || listed->index->definition != NULL ||
-		htable_change_may_move_entry(listed->index->columns, &seen->net) ||
+		htable_change_may_write_columns(listed->index->columns, &seen->net, htable_enable_unchanged_entries) ||
 		bsearch_arg(&seen->key, listed->keys, listed->nkeys, sizeof(rc_range), compare_keys_ignoring_salt, overlay);
 }
 

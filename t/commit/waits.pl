@@ -23,7 +23,8 @@ $db->do(q{LOAD 'htable_fdw'});
 # The index makes the moved tables exclusive.
 for my $layout (qw(cells packed))
 {
-	$db->do("ALTER SERVER hbase OPTIONS (SET move_layout '$layout'); CREATE SCHEMA $layout; SET search_path = $layout,public;"
+	$db->do("ALTER SERVER hbase OPTIONS (SET move_layout '$layout'); CREATE SCHEMA $layout;"
+		. " SET search_path = $layout, public;"
 		. ' CREATE TABLE book (id int PRIMARY KEY, year int, sold int, title text); CREATE INDEX ON book (year);'
 		. q{ INSERT INTO book SELECT i, i, 0, 'title' FROM generate_series(1, 300) i; ANALYZE book});
 	$db->do("SELECT htable_move('book', 'hbase', '@{[ $t->table($layout) ]}')");
@@ -31,7 +32,7 @@ for my $layout (qw(cells packed))
 
 my @many = map {"t$_"} 1 .. MANY_TABLES;
 $t->htool(map { "create\t" . $t->table($_) . "\tcf" } @many);
-$t->htool(map { "load\t" . $t->table($_) . "\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" } qw(t2 t3));
+$t->htool("load\t" . $t->table($_) . "\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint") for qw(t2 t3);
 $db->do('SET search_path = public');
 $db->do("CREATE FOREIGN TABLE $_ (id int, n int, m int) SERVER hbase OPTIONS (table_name '@{[ $t->table($_) ]}',"
 	. q{ family 'cf', key 'id', row_marker 'cf:_', encoding 'postgres', write_mode 'transaction', exclusive 'on'}
@@ -82,14 +83,16 @@ for my $layout (qw(cells packed))
 	is(waits('', $_), 2, "$layout: two waits for $_") for $sell,
 		q{UPDATE book SET year = #, sold = sold + 1, title = 'saved' WHERE id = #},
 		q{INSERT INTO book VALUES (#) ON CONFLICT (id) DO UPDATE SET sold = book.sold + 1};
-	is(with_switch_off('unchanged_entries', '', 'UPDATE book SET year = year WHERE id = #'), 3, '... unless turned off');
+	is(with_switch_off('unchanged_entries', '', 'UPDATE book SET year = year WHERE id = #'), 3,
+		'... unless turned off');
 	is(waits('', 'UPDATE book SET year = -year WHERE id = #'), 5, "$layout: a changed value moves its entry");
 	is(query('SELECT id FROM book WHERE year IN (#, -#) AND year < 0'), $number, '... where the index finds it');
 	is(waits('', 'DELETE FROM book WHERE id = #'), 4, "$layout: the probe of a DELETE goes with its lookup");
 
 	for my $change ($sell, 'SELECT FROM book WHERE id = # FOR UPDATE')
 	{
-		is(waits("BEGIN; $change", 'SELECT * FROM book WHERE id = #', 'ROLLBACK'), 1, "$layout: one read after $change");
+		is(waits("BEGIN; $change", 'SELECT * FROM book WHERE id = #', 'ROLLBACK'), 1,
+			"$layout: one read after $change");
 		is(waits("BEGIN; $change", 'SELECT * FROM book WHERE year = #', 'ROLLBACK'), 2, '... and two by an index');
 	}
 	is(with_switch_off('own_rows', "BEGIN; $sell", 'SELECT * FROM book WHERE id = #', 'ROLLBACK'), 2,
@@ -106,7 +109,14 @@ for my $layout (qw(cells packed))
 	$meter->deliver_lost_request;
 	is("$state " . query('SELECT count(*) FROM book WHERE id = #'), '40003 0',
 		"$layout: a late UPDATE revives no row without its entry");
-	is(query(q{SELECT sum(bad) FROM htable_check_table('book')}), 0, "$layout: the index is complete");
+
+	# An index that is built in between has only the transaction's first value.
+	$number++;
+	$meter->waits($db, s/#/$number/gr) for 'ALTER SERVER hbase OPTIONS (DROP hosts)',
+		'BEGIN; UPDATE book SET sold = sold + 1000 WHERE id = #; CREATE INDEX rebuilt ON book (sold);'
+		. ' UPDATE book SET sold = sold - 1000 WHERE id = #; COMMIT';
+	is(query(q{SELECT sum(bad) FROM htable_check_table('book')}), 0, "$layout: the indexes are complete");
+	$db->do($_) for 'DROP INDEX rebuilt', "ALTER SERVER hbase OPTIONS (hosts '@{[ $meter->hosts ]}')";
 }
 $db->do('SET search_path = public');
 
@@ -129,14 +139,15 @@ for ([ $add, 2 ], [ 'INSERT INTO @ VALUES (-#, 1, 1)', 3 ], [ 'DELETE FROM @ WHE
 	[ 'INSERT INTO @ (id, n) VALUES (#, 5) ON CONFLICT (id) DO UPDATE SET n = excluded.n', 4 ])
 {
 	my ($sql, $most) = @$_;
-	cmp_ok(waits(in_tables(MANY_TABLES, $sql), 'COMMIT'), '<=', $most, "a COMMIT of 16 tables waits $most times: $sql");
+	cmp_ok(waits(in_tables(MANY_TABLES, $sql), 'COMMIT'), '<=', $most, "16 tables, $most waits at COMMIT: $sql");
 }
 cmp_ok(with_switch_off('commit_overlap', in_tables(3, $add), 'COMMIT'), '>=', 6, '... unless turned off');
 
-my @waits = waits_of('', join '; ', in_tables(1, $add), 'SELECT n FROM t1 WHERE id = #', (map { $add =~ s/@/$_/r } qw(t2 t3)),
-	'INSERT INTO t8 VALUES (-#, 1)', 'COMMIT');
+my @waits = waits_of('', join '; ', in_tables(1, $add), 'SELECT n FROM t1 WHERE id = #',
+	(map { $add =~ s/@/$_/r } qw(t2 t3)), 'INSERT INTO t8 VALUES (-#, 1)', 'COMMIT');
 is(scalar @waits, 7, "pgbench's script waits seven times");
-is(scalar(grep { /\x02cf_/ && !/may this be written/ } @{ $waits[-1] }), 4, '... and only the last time for its writes');
+is(scalar(grep { /\x02cf_/ && !/may this be written/ } @{ $waits[-1] }), 4,
+	'... and only the last time for its writes');
 
 $db->do('ALTER SERVER hbase OPTIONS (DROP hosts)');
 $db->do("DROP INDEX $_") for qw(cells.book_year_idx packed.book_year_idx t5_m_idx t6_m_idx t7_m_idx);

@@ -147,7 +147,8 @@ for (@layouts)
 	my $refuse = sub { $t->htool(join "\t", 'attribute', $t->table("${layout}_orders"), TIMESTAMP_LIMIT, $_[0]) };
 	$refuse->(-10**9);
 	begin_order();
-	like(commit_with_stalled('none'), qr/$delayed.*except those that HBase refuses/s, "$layout: or that refuses its row");
+	like(commit_with_stalled('none'), qr/$delayed.*except those that HBase refuses/s,
+		"$layout: or that refuses its row");
 	is(join(' ', stored(), map { through_gate(reading($_)) } qw(line orders)), 'line note  HV000',
 		'... whose readers fail, and only these');
 	$refuse->(10**9);
