@@ -319,6 +319,9 @@ kind_of(HtableCodecState *state, const HtableColumnOptions *options, const char 
 		case HTABLE_ENCODING_HIVE_BINARY:
 			return is_byte ? &htable_byte_kind : htable_hive_binary_kind(state->base_type);
 		case HTABLE_ENCODING_POSTGRES:
+			if (state->in_key && options->length == sizeof(int64) &&
+				(state->base_type == INT2OID || state->base_type == INT4OID))
+				return htable_wide_integer_kind(state);
 			return htable_postgres_kind(state);
 		case HTABLE_ENCODING_AVRO:
 		case HTABLE_ENCODING_PROTOBUF:

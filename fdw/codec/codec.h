@@ -54,6 +54,7 @@ struct HtableCodec
 	/* an integer is stored big-endian as its distance from the least number (codec_offset.c) */
 	bool		is_offset;
 	bool		is_unsigned;
+	bool		is_wide;		/* A smallint or integer in a row key has the bytes of a bigint. */
 	int			width;			/* length in bytes of every encoded value, or 0 if it varies */
 	rc_phoenix_type phoenix_type;	/* the Phoenix data type, in encoding "phoenix" */
 	/* Pushed-down ranges, and equality unless `canonical`, also match other values and need a recheck. */

@@ -132,6 +132,9 @@ extern const HtableCodecKind *htable_binary_offset_kind(HtableCodecState *state,
 extern const HtableCodecKind *htable_postgres_kind(HtableCodecState *state);
 extern const HtableCodecKind *htable_codec_kind_for_text_form(HtableCodecState *state);
 
+/* Returns the kind of a smallint or integer that has the bytes of a bigint in encoding "postgres". */
+extern const HtableCodecKind *htable_wide_integer_kind(HtableCodecState *state);
+
 /* ---- codec_format.c and codec_canonical.c ---- */
 
 /*

@@ -92,6 +92,33 @@ htable_encode_offset_binary(HtableCodec *codec, Datum value, StringInfo out)
 	htable_offset_binary_append(codec, number, out);
 }
 
+/* Another database may still declare the narrow type after the column has become a bigint. */
+static bool
+decode_wide_integer(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	Oid			type = ((HtableCodecState *) codec)->base_type;
+	int64		number;
+
+	if (unlikely(!htable_offset_binary_read(codec, data, len, &number, bad)))
+		return false;
+	*value = type == INT2OID ? Int16GetDatum((int16) number) : Int32GetDatum((int32) number);
+	return likely(number == (type == INT2OID ? (int16) number : (int32) number)) ||
+		htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE, "value \"%lld\" is out of range for type %s",
+						 (long long) number, format_type_be(type));
+}
+
+const HtableCodecKind *
+htable_wide_integer_kind(HtableCodecState *state)
+{
+	static const HtableCodecKind kinds[] = {
+		{INT2OID, decode_wide_integer, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, sizeof(int64)},
+		{INT4OID, decode_wide_integer, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, sizeof(int64)}
+	};
+
+	state->codec.is_offset = state->codec.is_wide = true;
+	return htable_find_kind(kinds, lengthof(kinds), state->base_type);
+}
+
 /* ---- encoding "binary" ---- */
 
 static bool

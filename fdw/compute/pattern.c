@@ -401,7 +401,11 @@ append_postgres_encoding_regex(Pattern *pattern, const HtableColumn *column, con
 		case INT8OID:
 		case CASHOID:
 		case UUIDOID:
-			appendStringInfo(pattern->out, ".{%d}", codec->width);
+			if (codec->is_wide)
+				append_offset_binary_range_regex(pattern, codec, codec->typid == INT2OID ? PG_INT16_MIN : PG_INT32_MIN,
+												 codec->typid == INT2OID ? PG_INT16_MAX : PG_INT32_MAX);
+			else
+				appendStringInfo(pattern->out, ".{%d}", codec->width);
 			return true;
 		case FLOAT4OID:
 		case FLOAT8OID:

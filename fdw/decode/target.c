@@ -73,7 +73,7 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 {
 	HtableTargetRel *target = palloc0(sizeof(HtableTargetRel));
 	List	   *members = lfourth(planned);
-	int			capacity = mapping->natts + 1;
+	int			capacity = mapping->natts + 1 + list_length(mapping->dropped_cells);
 	ListCell   *lc;
 
 	target->operation = intVal(linitial(planned));
@@ -99,6 +99,12 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 		{
 			mapping->marker_family, mapping->marker_qualifier, NULL, false, true
 		};
+	foreach(lc, target->operation == CMD_UPDATE ? mapping->dropped_cells : NIL)
+	{
+		const rc_column *dropped = lfirst(lc);
+
+		target->cells[target->ncells++] = (HtableTargetCell) {dropped->family, dropped->qualifier, NULL, false, true};
+	}
 	merge_duplicate_cells(target);
 	return target;
 }

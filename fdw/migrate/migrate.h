@@ -38,6 +38,7 @@ typedef struct HtableMigration
 	/* True for ALTER FOREIGN TABLE, which may leave existing rows without a column's default or generated value. */
 	bool		may_skip_backfill;
 	Bitmapset  *redeclared;		/* Numbers of the columns whose options the statement sets. */
+	Bitmapset  *resized_keys;	/* Numbers of the key columns whose new types have cost them the option "length". */
 
 	/* Column types before the statement, indexed by attnum - 1; InvalidOid for added and dropped columns. */
 	HtableColumnType *before;

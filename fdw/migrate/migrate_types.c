@@ -57,7 +57,8 @@ refuse_type_change(const OldAndNewTypeScan *comparison, const ColumnTypeChange *
 					   format_type_with_typemod(column->typid, column->typmod)),
 			 errhint("%s %s", column->kind == HTABLE_COLUMN_KEY ?
 					 "Copy the rows into a new table with INSERT ... SELECT." :
-					 "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one.",
+					 "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one. "
+					 "Unless that is one transaction, a trigger must copy the values that are written meanwhile.",
 					 htable_migrate_refusal_hint(comparison->after->relid, USE_ALTER_FOREIGN_TABLE_HINT))));
 }
 
@@ -91,7 +92,8 @@ new_type_keeps_all_values(const HtableMapping *mapping, const HtableColumn *befo
 		get_typlen(after->typid) < get_typlen(typid))
 		return false;
 	encoding = after->codec->encoding;
-	return encoding == HTABLE_ENCODING_TEXT || encoding == HTABLE_ENCODING_HIVE || encoding == HTABLE_ENCODING_JSON;
+	return before->codec->is_wide ||
+		encoding == HTABLE_ENCODING_TEXT || encoding == HTABLE_ENCODING_HIVE || encoding == HTABLE_ENCODING_JSON;
 }
 
 /* Refuses a key column whose equal values could become different row keys. */
@@ -296,9 +298,17 @@ verify_rows_read_same_as_cast(OldAndNewTypeScan *comparison)
 		refuse_type_change(comparison, comparison->first_differing);
 }
 
+static bool
+is_wide_key_of_moved_table(Oid relid, AttrNumber attnum, Oid typid)
+{
+	return htable_table_was_moved_to_hbase(relid) && htable_type_is_integer(getBaseType(typid)) &&
+		htable_migrate_get_option(relid, attnum, "length") != NULL;
+}
+
 /*
  * A column whose width changes cannot stay in its packed cell, since later columns would leave their positions.  If it
- * is NULL in all rows, it gets a cell of its own.  Otherwise htable_migrate_verify_types refuses the change.
+ * is NULL in all rows, it gets a cell of its own.  Otherwise htable_migrate_verify_types refuses the change.  Likewise,
+ * only in a table without rows can a key column with the bytes of a bigint become another type than an integer.
  */
 void
 htable_migrate_unpack_resized_columns(HtableMigration *migration)
@@ -312,8 +322,15 @@ htable_migrate_unpack_resized_columns(HtableMigration *migration)
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
 		const HtableColumnType *before = &migration->before[i];
 
-		if (att->attisdropped || !OidIsValid(before->typid) || before->typid == att->atttypid ||
-			htable_migrate_get_option(relid, i + 1, "position") == NULL ||
+		if (att->attisdropped || !OidIsValid(before->typid) || before->typid == att->atttypid)
+			continue;
+		if (is_wide_key_of_moved_table(relid, i + 1, before->typid) &&
+			!htable_type_is_integer(getBaseType(att->atttypid)))
+		{
+			htable_migrate_set_option(relid, i + 1, "length", NULL);
+			migration->resized_keys = bms_add_member(migration->resized_keys, i + 1);
+		}
+		if (htable_migrate_get_option(relid, i + 1, "position") == NULL ||
 			htable_width_at_position(before->typid) == htable_width_at_position(att->atttypid))
 			continue;
 		htable_migrate_set_option(relid, i + 1, "position", NULL);
@@ -381,6 +398,8 @@ htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 			comparison.changes = lappend(comparison.changes, change);
 		}
 		check_key_stays_unique(&comparison, change);
+		if (bms_is_member(lfirst_int(lc), migration->resized_keys) && htable_migration_has_rows(migration))
+			refuse_type_change(&comparison, change);
 	}
 	if (comparison.changes != NIL)
 		verify_rows_read_same_as_cast(&comparison);

@@ -209,13 +209,13 @@ unlock_local_table(const MoveCall *call)
 
 static void
 pg_attribute_noreturn()
-refuse_key(const HtableTableMove *move, const char *reason)
+refuse_key(const HtableTableMove *move, const char *reason, const char *hint)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot move table \"%s\" concurrently", move->relname),
 			 errdetail_internal("%s", reason),
-			 errhint("Give it a suitable primary key, or use htable_move().")));
+			 errhint("%s", hint)));
 }
 
 static void
@@ -226,7 +226,7 @@ create_copy_and_log(MoveCall *call)
 	HtableMoveDeclaration declaration;
 
 	if (move->key == NIL)
-		refuse_key(move, "It has no primary key.");
+		refuse_key(move, "It has no primary key.", htable_move_hint_for_missing_key(move));
 	check_table(call);
 	check_large_objects(call);
 	if (htable_move_claim_table_name(call->connection, call->hbase_name))
@@ -236,7 +236,7 @@ create_copy_and_log(MoveCall *call)
 	state->copy = htable_move_create_staging_table(move->relid, &declaration, PG_CATALOG_NAMESPACE);
 	if (!htable_move_can_look_up_keys(state->copy) && htable_move_blocks_of(move->relid) > BLOCKS_PER_STEP)
 		refuse_key(move, "HBase cannot look up values of the primary key's first column, so the switch would scan the "
-				   "whole table.");
+				   "whole table.", "Give it a suitable primary key, or use htable_move().");
 	recordDependencyOn(&(ObjectAddress) {RelationRelationId, state->copy},
 					   &(ObjectAddress) {RelationRelationId, move->relid}, DEPENDENCY_AUTO);
 	htable_migrate_set_option(state->copy, 0, "exclusive", "true");

@@ -187,6 +187,34 @@ htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_p
 	htable_move_act_as_caller(move, false);
 }
 
+/*
+ * A unique index on NOT NULL columns gives the key.  Otherwise the hint adds a column, whose valid CHECK spares ADD
+ * PRIMARY KEY its scan.
+ */
+char *
+htable_move_hint_for_missing_key(const HtableTableMove *move)
+{
+	const char *table = move->qualified;
+	const char *index = quote_identifier(ChooseRelationName(move->relname, NULL, "pkey", get_rel_namespace(move->relid),
+															true));
+	List	   *unique = htable_move_run_sql(move, "SELECT string_agg(quote_ident(attname), ', ' ORDER BY n) "
+											 "FROM pg_index, unnest(indkey[0 : indnkeyatts - 1]) "
+											 "WITH ORDINALITY AS k (number, n) LEFT JOIN pg_attribute "
+											 "ON attrelid = $1 AND attnum = number WHERE indrelid = $1 AND indisunique "
+											 "AND indisvalid AND indpred IS NULL GROUP BY indexrelid "
+											 "HAVING every(attnotnull IS TRUE) ORDER BY count(*), indexrelid");
+	const char *column = unique != NIL ? linitial(unique) : htable_move_name_of_generated_key(move);
+	const char *fill = unique != NIL ? "" :
+		psprintf("ALTER TABLE %1$s ADD %2$s uuid, ALTER %2$s SET DEFAULT gen_random_uuid();\n"
+				 "UPDATE %1$s SET %2$s = DEFAULT WHERE %2$s IS NULL;\n"
+				 "ALTER TABLE %1$s ADD CONSTRAINT has_%2$s CHECK (%2$s IS NOT NULL) NOT VALID;\n"
+				 "ALTER TABLE %1$s VALIDATE CONSTRAINT has_%2$s;\n", table, column);
+
+	return psprintf("Use htable_move(). Or add one without a long lock%s:\n%s"
+					"CREATE UNIQUE INDEX CONCURRENTLY %s ON %s (%s);\nALTER TABLE %s ADD PRIMARY KEY USING INDEX %s;",
+					unique != NIL ? "" : ", and run the UPDATE in batches", fill, index, table, column, table, index);
+}
+
 /* Is the key column that htable_move has added still unchanged, and does no other object depend on it? */
 static bool
 may_drop_generated_key_column(const HtableTableMove *move, List *key)

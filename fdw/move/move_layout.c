@@ -3,10 +3,14 @@
  *		Chooses which columns of a moved table share a packed cell, and in which order.
  *
  * The packed cell is the row marker.  Columns of a fixed width come first, so that each has a position.  A column with
- * large values keeps its own cell, since a packed one is read and written whole.
+ * large values keeps its own cell, since a packed one is read and written whole.  So does a column that is mostly NULL:
+ * an absent cell takes no room, and filters reject it.
+ *
+ * An integer part of the row key that may run out gets the 8 bytes of a bigint, since no row key can be rewritten.
  */
 #include "table_move.h"
 
+#include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -21,31 +25,89 @@
 #define MAX_PACKED_VALUE_BYTES		(256 * 1024)
 #define MAX_PACKED_CELL_BYTES		(8 * 1024 * 1024)
 
-/* Returns those of the columns that have large values.  Only compressed values are fetched to measure them. */
-static List *
-find_large_columns(const HtableTableMove *move, const List *attnums)
+/* A column is sparse if at most this share of at least so many rows has a value. */
+#define MAX_SPARSE_PERCENT		10
+#define MIN_ROWS_TO_BE_SPARSE	1000
+
+static bool
+is_type_of_documents(Oid type)
 {
-	List	   *large = NIL;
+	return type == BYTEAOID || type == JSONOID || type == JSONBOID || type == XMLOID || type == TSVECTOROID;
+}
+
+/* Returns the aggregate condition under which a column keeps its own cell.  It fetches only compressed values. */
+static char *
+own_cell_condition(const HtableTableMove *move, AttrNumber attnum, int ncolumns)
+{
+	const char *name = quote_identifier(get_attname(move->relid, attnum, false));
+	Oid			type = getBaseType(get_atttype(move->relid, attnum));
+	char	   *size = psprintf("CASE WHEN pg_column_compression(%s) IS NULL THEN coalesce(pg_column_size(%s), 0) "
+								"ELSE octet_length(concat(%s)) END", name, name, name);
+	char	   *is_sparse = psprintf("count(*) >= %d AND count(%s) * 100 < count(*) * %d",
+									 MIN_ROWS_TO_BE_SPARSE, name, MAX_SPARSE_PERCENT);
+
+	if (get_typlen(type) > 0)
+		return is_sparse;
+	/* Without a value to measure, the type and the storage mode are the only signs. */
+	return psprintf("%s OR avg(%s) > %d OR max(%s) > %d OR %s AND count(%s) = 0 OR "
+					"(SELECT attstorage = '%c' FROM pg_attribute WHERE attrelid = $1 AND attnum = %d)",
+					is_sparse, size, MAX_AVERAGE_PACKED_BYTES, size,
+					Min(MAX_PACKED_VALUE_BYTES, MAX_PACKED_CELL_BYTES / ncolumns),
+					is_type_of_documents(type) ? "true" : "false", name, TYPSTORAGE_EXTERNAL, attnum);
+}
+
+static List *
+find_columns_for_own_cells(const HtableTableMove *move, const List *attnums)
+{
+	List	   *found = NIL;
 	StringInfoData tests;
 	ListCell   *lc;
 
 	initStringInfo(&tests);
 	foreach(lc, attnums)
-	{
-		const char *name = quote_identifier(get_attname(move->relid, lfirst_int(lc), false));
-		char	   *size = psprintf("CASE WHEN pg_column_compression(%s) IS NULL THEN coalesce(pg_column_size(%s), 0) "
-									"ELSE octet_length(concat(%s)) END", name, name, name);
-
-		if (get_typlen(get_atttype(move->relid, lfirst_int(lc))) < 0)
-			appendStringInfo(&tests, "%sCASE WHEN avg(%s) > %d OR max(%s) > %d THEN %d END", tests.len > 0 ? ", " : "",
-							 size, MAX_AVERAGE_PACKED_BYTES, size,
-							 Min(MAX_PACKED_VALUE_BYTES, MAX_PACKED_CELL_BYTES / list_length(attnums)), lfirst_int(lc));
-	}
-	foreach(lc, tests.len == 0 ? NIL :
+		appendStringInfo(&tests, "%sCASE WHEN %s THEN %d END", tests.len > 0 ? ", " : "",
+						 own_cell_condition(move, lfirst_int(lc), list_length(attnums)), lfirst_int(lc));
+	foreach(lc, attnums == NIL ? NIL :
 			htable_move_run_sql(move, "SELECT unnest(array_remove(ARRAY[%s], NULL)) FROM ONLY %s",
 								tests.data, move->qualified))
-		large = lappend_int(large, atoi(lfirst(lc)));
-	return large;
+		found = lappend_int(found, atoi(lfirst(lc)));
+	return found;
+}
+
+static bool
+is_in_key_end(const HtableKeyEnd *end, Oid relid, AttrNumber attnum)
+{
+	return end->relid == relid && list_member(end->columns, makeString(get_attname(relid, attnum, false)));
+}
+
+bool
+htable_move_key_may_run_out(const HtableTableMove *move, AttrNumber attnum)
+{
+	Oid			type = getBaseType(get_atttype(move->relid, attnum));
+	ListCell   *lc;
+
+	if (type != INT2OID && type != INT4OID)
+		return false;
+	/* A foreign key is lifted for the duration of the call, stored as triggers, or a constraint. */
+	foreach(lc, list_concat(htable_keys_of_table(move->relid), move->foreign_keys))
+	{
+		const HtableForeignKey *key = lfirst(lc);
+
+		if (is_in_key_end(&key->from, move->relid, attnum) || is_in_key_end(&key->to, move->relid, attnum))
+			return true;
+	}
+	/* A partition may get its values from the default or the identity of an ancestor. */
+	return htable_move_run_sql(move, "WITH RECURSIVE up (oid) AS "
+							   "(SELECT $1 UNION SELECT inhparent FROM pg_inherits JOIN up ON inhrelid = up.oid) "
+							   "SELECT 1 FROM up JOIN pg_attribute ON attrelid = up.oid AND attname = %s "
+							   "LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum "
+							   "JOIN pg_type t ON t.oid = atttypid WHERE attidentity <> '' OR "
+							   "strpos(concat(pg_get_expr(adbin, adrelid), typdefault), 'nextval(') > 0 OR "
+							   "EXISTS (SELECT FROM pg_constraint WHERE contype = 'f' AND (conrelid = attrelid AND "
+							   "attnum = ANY (conkey) OR confrelid = attrelid AND attnum = ANY (confkey))) OR "
+							   "EXISTS (SELECT FROM pg_depend JOIN pg_sequence ON seqrelid = objid WHERE "
+							   "classid = 'pg_class'::regclass AND refobjid = attrelid AND refobjsubid = attnum)",
+							   quote_literal_cstr(get_attname(move->relid, attnum, false))) != NIL;
 }
 
 List *
@@ -63,7 +125,14 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 	const char *widths = "";
 	ListCell   *lc;
 
-	attnums = list_difference_int(attnums, find_large_columns(move, attnums));
+	foreach(lc, move->key)
+	{
+		List	  **options = &declaration->column_options[lfirst_int(lc) - 1];
+
+		if (htable_move_key_may_run_out(move, lfirst_int(lc)))
+			*options = htable_move_append_option(htable_move_append_option(*options, "column", ":key"), "length", "8");
+	}
+	attnums = list_difference_int(attnums, find_columns_for_own_cells(move, attnums));
 	for (int is_variable = 0; is_variable <= 1; is_variable++)
 	{
 		foreach(lc, attnums)

@@ -100,13 +100,21 @@ choose_row_key_columns(HtableTableMove *move, ArrayType *names)
 	}
 }
 
-static void
-add_generated_key_column(HtableTableMove *move)
+char *
+htable_move_name_of_generated_key(const HtableTableMove *move)
 {
 	char	   *name = "rowid";
 
 	while (get_attnum(move->relid, name) != InvalidAttrNumber)
 		name = psprintf("%s_", name);
+	return name;
+}
+
+static void
+add_generated_key_column(HtableTableMove *move)
+{
+	char	   *name = htable_move_name_of_generated_key(move);
+
 	htable_move_run_sql(move, "ALTER TABLE %s ADD %s uuid NOT NULL DEFAULT gen_random_uuid()",
 						move->qualified, quote_identifier(name));
 	move->key = list_make1_int(get_attnum(move->relid, name));

@@ -62,6 +62,35 @@ warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *c
 }
 
 static void
+warn_if_key_cannot_widen(const HtableTableMove *move, const HtableColumn *column)
+{
+	if (column->codec->width < sizeof(int64) && htable_move_key_may_run_out(move, column->attnum))
+		ereport(WARNING,
+				(errmsg("key column \"%s\" of table \"%s\" can no longer become a bigint", column->name, move->relname),
+				 errdetail("If it runs out of values, the table must be moved back, which locks it."),
+				 move->packs ? 0 :
+				 errhint("Change its type before the move, or use the server option move_layout 'packed'.")));
+}
+
+static void
+report_columns_with_own_cells(const HtableTableMove *move, const HtableMapping *mapping)
+{
+	List	   *attnums = NIL;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_CELL &&
+			mapping->columns[i]->element == 0)
+			attnums = lappend_int(attnums, i + 1);
+	}
+	if (attnums != NIL)
+		ereport(NOTICE,
+				(errmsg("these columns of table \"%s\" keep their own cells: %s", move->relname,
+						htable_move_column_names(move->relid, attnums)),
+				 errdetail("They are mostly NULL, or have or are meant for large values.")));
+}
+
+static void
 report_upserts_through_parent(const HtableTableMove *move)
 {
 	List	   *parents = htable_move_run_sql(move, "SELECT indrelid::regclass FROM pg_inherits "
@@ -99,8 +128,13 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 						"indexes", move->relname),
 				 errhint("If only this PostgreSQL server writes the HBase table, run: "
 						 "ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
+	if (move->packs)
+		report_columns_with_own_cells(move, mapping);
 	for (int i = 0; i < mapping->nkeys; i++)
+	{
 		warn_if_key_sorts_differently(move, mapping->keys[i].column);
+		warn_if_key_cannot_widen(move, mapping->keys[i].column);
+	}
 	foreach(lc, htable_move_stored_columns(move->relid))
 		htable_warn_of_object_references(move->relid, lfirst_int(lc));
 	report_upserts_through_parent(move);

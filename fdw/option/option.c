@@ -551,6 +551,7 @@ static const HtableOption rows[] = {
 		"The size of a row key part in bytes; shorter text is padded with zero bytes. With encoding phoenix it is the "
 		"n of BINARY(n) and CHAR(n); with phoenix_type VARCHAR it limits the characters written to a cell. "
 		"With binary and hive_binary, 1 declares a one-byte smallint. "
+		"With postgres, 8 stores an integer as a bigint. "
 		"With unsigned or an epoch format it is the size of the integer.",
 	.min = 1, .max = MAX_KEY},
 	{AttributeRelationId, "unsigned", HTABLE_OPTION_BOOLEAN, NULL, IN_COLUMN(is_unsigned),

@@ -3,7 +3,8 @@
  *		The layout and the entries of the indexes that CREATE INDEX has made ("own" indexes).
  *
  * In format 1, an entry has the byte 01 and the value in encoding "postgres" for each indexed column, or the byte 02
- * for NULL.  The table's row key follows unchanged.  So every row has one entry, and NULL sorts last.
+ * for NULL.  The table's row key follows unchanged.  So every row has one entry, and NULL sorts last.  A key
+ * column that has the bytes of a bigint has them here, too, so it can become one without a new build.
  *
  * The index's HBase table is named after the indexed one and an ID.  Half of the ID is random, and half is a checksum
  * of what the entries depend on.  So an edited declaration cannot use the entries of another.
@@ -16,6 +17,9 @@
 #include "utils/lsyscache.h"
 
 static const HtableColumnOptions part_options = {.column = ":key",.encoding = HTABLE_ENCODING_POSTGRES};
+static const HtableColumnOptions wide_part_options = {
+	.column = ":key",.encoding = HTABLE_ENCODING_POSTGRES,.length = sizeof(int64)
+};
 
 /* ---- names ---- */
 
@@ -67,7 +71,7 @@ htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definit
 	{
 		const HtableColumn *column = lfirst(lc);
 		int32		typmod = column->typmod;
-		Oid			type = getBaseTypeAndTypmod(column->typid, &typmod);
+		Oid			type = column->codec->is_wide ? INT8OID : getBaseTypeAndTypmod(column->typid, &typmod);
 
 		if (type == NUMERICOID && typmod >= 0)
 			typmod = htable_numeric_scale(typmod);
@@ -156,7 +160,8 @@ add_indexed_part(HtableMapping *entries, const HtableMapping *table, const Htabl
 	HtableColumn *column = part->column;
 
 	column->typid = getBaseTypeAndTypmod(column->typid, &column->typmod);
-	column->codec = htable_codec_make(&part_options, column->typid, column->typmod, of_table->name);
+	column->codec = htable_codec_make(of_table->codec->is_wide ? &wide_part_options : &part_options, column->typid,
+									  column->typmod, of_table->name);
 	htable_keypart_init(part, entries, &part_options, false);
 	part->nullable = of_table->kind == HTABLE_COLUMN_KEY ? table->keys[of_table->part].nullable : !of_table->not_null;
 }

@@ -79,10 +79,11 @@ init_postgres_part(HtableKeyPart *part, const HtableMapping *mapping, const Htab
 {
 	static const uint8_t zero[] = {0x00};
 	const HtableCodec *codec = part->column->codec;
+	bool		is_long = options->length == sizeof(int64) && htable_type_is_integer(getBaseType(part->column->typid));
 
-	if (options->length > 0 || options->terminator != NULL)
-		refuse_option(part, mapping, options->length > 0 ? "length" : "terminator", "Values in encoding \"postgres\" "
-			"need neither a length nor a terminator.");
+	if ((options->length > 0 && !is_long) || options->terminator != NULL)
+		refuse_option(part, mapping, options->terminator == NULL ? "length" : "terminator",
+					  "Values in encoding \"postgres\" need neither a length nor a terminator.");
 	part->length = codec->width;
 	part->keeps_order = !codec->equality_only;
 	if (codec->width > 0)

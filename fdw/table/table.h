@@ -120,6 +120,7 @@ typedef struct HtableMapping
 	bool		has_missing;	/* A column has the option `missing`. */
 	bool		is_packed;		/* A column is an element in another encoding than Phoenix's. */
 	List	   *dropped_elements;	/* HtableColumns with the positions of the marker's undeclared elements. */
+	List	   *dropped_cells;	/* The rc_columns of a moved, packed table's dropped columns with own cells. */
 	bool		has_marker;		/* The table has the option row_marker. */
 	rc_bytes	marker_family;
 	rc_bytes	marker_qualifier;
@@ -267,8 +268,8 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 /* ---- packed_cell.c: cells that hold several columns ---- */
 
 /*
- * Sets packed_with, is_packed and dropped_elements.  Raises 22023 if the options "position" contradict the columns'
- * widths.
+ * Sets packed_with, is_packed, dropped_elements and dropped_cells.  Raises 22023 if the options "position" contradict
+ * the columns' widths.
  */
 extern void htable_complete_packed_cells(HtableMapping *mapping);
 

@@ -40,6 +40,7 @@ struct HtableEncoder
 	bool		writes_ttl;
 	bool		adds_marker;	/* no column shows it */
 	rc_bytes	marker_value;
+	bool		erases_dropped;	/* The values of dropped columns are removed. */
 	bool		may_collide;	/* two columns may be the same cell */
 };
 
@@ -286,6 +287,12 @@ htable_encoder_set_cleared(HtableEncoder *encoder, AttrNumber attnum, bool clear
 	}
 }
 
+void
+htable_encoder_erase_dropped_values(HtableEncoder *encoder)
+{
+	encoder->erases_dropped = true;
+}
+
 bool
 htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_cell *cell)
 {
@@ -300,6 +307,9 @@ htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_ce
 	for (int m = 0; m < encoder->nmaps && !shown; m++)
 		shown = (row->replaced & (UINT64CONST(1) << m)) != 0 &&
 			in_map(encoder->maps[m], cell->family, cell->qualifier);
+	for (int i = 0; i < list_length(encoder->mapping->dropped_cells) && encoder->erases_dropped && !shown; i++)
+		shown = htable_column_order(list_nth(encoder->mapping->dropped_cells, i),
+									&(rc_column) {cell->family, cell->qualifier}) == 0;
 	return shown;
 }
 
@@ -497,7 +507,8 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 	foreach(lc, encoder->packed)
 	{
 		const HtablePackedCell *packed = lfirst(lc);
-		rc_bytes	value = append_bytes(rows, htable_packed_cell_encode(encoder->mapping, packed, slot, stored));
+		rc_bytes	value = append_bytes(rows, htable_packed_cell_encode(encoder->mapping, packed, slot, stored,
+																		 encoder->erases_dropped));
 
 		add_cell(rows, packed->first->family, packed->first->qualifier)->value = value;
 	}

@@ -82,6 +82,9 @@ extern bool htable_has_column_of_kind(const HtableMapping *mapping, HtableColumn
  */
 extern HtableEncoder *htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared);
 
+/* Makes the encoder of an UPDATE remove the dropped columns of a packed table from the rows that it was given. */
+extern void htable_encoder_erase_dropped_values(HtableEncoder *encoder);
+
 /* Returns the row key that the slot's columns make, in the current memory context. */
 extern rc_bytes htable_encode_slot_key(const HtableMapping *mapping, TupleTableSlot *slot);
 
@@ -138,15 +141,19 @@ extern void htable_packed_cell_add(const HtableMapping *mapping, List **cells, H
 
 /*
  * Returns the cell's value for a row, even if all columns are NULL.  Elements that are not written are copied from
- * `stored`, the row as it was read, which may be NULL.  Errors: 22023, 22P03, 54000 and those of codecs.
+ * `stored`, the row as it was read, which may be NULL; with `erases_dropped` only the declared ones.
+ * Errors: 22023, 22P03, 54000 and those of codecs.
  */
 extern rc_bytes htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *cell,
-										  TupleTableSlot *slot, const HtableStoredRow *stored);
+										  TupleTableSlot *slot, const HtableStoredRow *stored, bool erases_dropped);
+
+/* Has a moved table dropped columns whose values a write in this mode may erase? */
+extern bool htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mode);
 
 /* Returns the marker's value if all of its elements are dropped. */
 extern rc_bytes htable_packed_cell_of_dropped_elements(const HtableMapping *mapping);
 
-/* Returns the cell of an upsert with the stored values of row->kept_elements, and of undeclared elements. */
+/* Returns the cell of an upsert with the stored values of row->kept_elements, and of other tables' elements. */
 extern rc_bytes htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *first,
 											const HtableRow *row, rc_bytes proposed, const rc_cell *stored);
 

@@ -3,13 +3,15 @@
  *		Encodes the cells that hold several columns (table/packed_cell.c).
  *
  * Such a cell is always written whole.  The elements that a statement does not write are taken from the cell as it was
- * read.
+ * read.  A moved table defines its cell, so there an undeclared element is that of a dropped column, and is erased.
  */
 #include "modify.h"
 #include "fdw/scan/scan.h"
 
+#include "access/xact.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
+#include "utils/syscache.h"
 
 void
 htable_packed_cell_add(const HtableMapping *mapping, List **cells, HtableColumn *column)
@@ -33,6 +35,23 @@ htable_packed_cell_add(const HtableMapping *mapping, List **cells, HtableColumn 
 	cell->columns = lappend(cell->columns, column);
 	cell->written = bms_add_member(cell->written, column->element);
 	cell->elements = Max(cell->elements, column->element);
+}
+
+/* In mode "through", a ROLLBACK of DROP COLUMN would restore the column, but not its values. */
+bool
+htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mode)
+{
+	bool		may_erase = mapping->options->local_definition != NULL && mapping->options->former_columns != NULL;
+
+	for (int attnum = 1; attnum <= mapping->natts && may_erase && mode != HTABLE_WRITE_TRANSACTION; attnum++)
+	{
+		HeapTuple	tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(mapping->relid), Int16GetDatum(attnum));
+
+		may_erase = !((Form_pg_attribute) GETSTRUCT(tuple))->attisdropped ||
+			!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data));
+		ReleaseSysCache(tuple);
+	}
+	return may_erase;
 }
 
 /* Opens the cell that was read, if any, and returns the number of elements to write. */
@@ -107,6 +126,23 @@ keep_unwritten_elements(const HtablePackedCell *cell, const rc_phoenix_row *old,
 	}
 }
 
+static void
+erase_undeclared_elements(const HtableMapping *mapping, const HtablePackedCell *cell, int n, rc_bytes *elements)
+{
+	Bitmapset  *declared = NULL;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && mapping->columns[i]->packed_with == cell->first->packed_with)
+			declared = bms_add_member(declared, mapping->columns[i]->element);
+	}
+	for (int i = 1; i <= n; i++)
+	{
+		if (!bms_is_member(i, declared))
+			elements[i - 1] = (rc_bytes) {0};
+	}
+}
+
 /* Pads absent elements so that each column with a position begins there, and the cell covers its width. */
 static void
 pad_to_positions(const HtableMapping *mapping, const HtablePackedCell *cell, rc_bytes *elements)
@@ -141,13 +177,15 @@ pad_to_positions(const HtableMapping *mapping, const HtablePackedCell *cell, rc_
 /* Returns the palloc'd bytes of a cell, given its written elements.  `old` is the stored cell, or NULL. */
 static rc_bytes
 join_elements(const HtableMapping *mapping, const HtablePackedCell *cell, const rc_phoenix_row *old, int n,
-			  rc_bytes *elements)
+			  rc_bytes *elements, bool erases_dropped)
 {
 	rc_bytes	bytes;
 	rc_status	status;
 
 	if (old != NULL)
 		keep_unwritten_elements(cell, old, n, elements);
+	if (erases_dropped)
+		erase_undeclared_elements(mapping, cell, n, elements);
 	pad_to_positions(mapping, cell, elements);
 	status = rc_phoenix_row_write(&htable_codec_host, elements, n, &bytes);
 	htable_codec_check_memory(status);
@@ -160,7 +198,7 @@ join_elements(const HtableMapping *mapping, const HtablePackedCell *cell, const 
 
 rc_bytes
 htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *cell, TupleTableSlot *slot,
-						  const HtableStoredRow *stored)
+						  const HtableStoredRow *stored, bool erases_dropped)
 {
 	const rc_cell *before = stored != NULL ?
 		htable_rowstore_cell(stored, cell->first->family, cell->first->qualifier) : NULL;
@@ -169,7 +207,7 @@ htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *
 	rc_bytes   *elements = palloc0_array(rc_bytes, n);
 
 	encode_columns(mapping, cell, slot, before != NULL ? &old : NULL, elements);
-	return join_elements(mapping, cell, before != NULL ? &old : NULL, n, elements);
+	return join_elements(mapping, cell, before != NULL ? &old : NULL, n, elements, erases_dropped);
 }
 
 rc_bytes
@@ -178,7 +216,7 @@ htable_packed_cell_of_dropped_elements(const HtableMapping *mapping)
 	HtablePackedCell cell = {.positioned = mapping->dropped_elements};
 	int			n = Max(list_length(cell.positioned), 1);
 
-	return join_elements(mapping, &cell, NULL, n, palloc0_array(rc_bytes, n));
+	return join_elements(mapping, &cell, NULL, n, palloc0_array(rc_bytes, n), false);
 }
 
 rc_bytes
@@ -205,7 +243,8 @@ htable_packed_cell_complete(const HtableMapping *mapping, const HtableColumn *fi
 		cell.written = bms_add_member(cell.written, column->element);
 		elements[column->element - 1] = rc_phoenix_row_get(&new, column->element, &(bool) {0});
 	}
-	return join_elements(mapping, &cell, &old, n, elements);
+	return join_elements(mapping, &cell, &old, n, elements,
+						 htable_may_erase_dropped_values(mapping, HTABLE_WRITE_TRANSACTION));
 }
 
 /* ---- other foreign tables ---- */

@@ -34,7 +34,8 @@ $pg->run(<<'SQL');
 CREATE FUNCTION change(kind int, a int, b int) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
 	statement text := (ARRAY[
-		'UPDATE @ SET n = n + 1, shop = $2 % 10, note = nullif($2 % 3, 0) WHERE id = $1',
+		'UPDATE @ SET n = n + 1, shop = $2 % 10, note = nullif($2 % 3, 0), rare = nullif($2 % 2, 0),
+			document = to_jsonb(nullif($2 % 4, 0)) WHERE id = $1',
 		'DELETE FROM @ WHERE id = $1',
 		'INSERT INTO @ VALUES ($1, 1, $2, 0)',
 		'UPDATE @ SET id = $2 WHERE id = $1',
@@ -132,8 +133,9 @@ for my $round (1 .. HTableTest::how_many('HTABLE_TEST_MOVES', 2, 4))
 	# The rows fill several steps of the copy.
 	$pg->run(<<"SQL");
 CREATE TABLE shop (id int PRIMARY KEY); INSERT INTO shop SELECT generate_series(0, 9);
-CREATE TABLE item (id int PRIMARY KEY, shop int REFERENCES shop, code int UNIQUE, n int, note text)
-	WITH (fillfactor = 10);
+CREATE TABLE item (id serial PRIMARY KEY, shop int REFERENCES shop, code int UNIQUE, n int, note text, rare int,
+	document jsonb) WITH (fillfactor = 10);
+ALTER TABLE item ALTER document SET STORAGE EXTERNAL;
 INSERT INTO item SELECT g, g % 10, g, 0, repeat('n', 240) FROM generate_series(1, @{[ ROWS ]}) g;
 CREATE INDEX ON item (shop); CREATE TABLE twin (LIKE item INCLUDING ALL); INSERT INTO twin TABLE item
 SQL
@@ -151,6 +153,7 @@ SQL
 		$printed = move();
 	}
 	ok(is_moved(), '... and the table is moved') or diag $printed;
+	$pg->run('ALTER TABLE item ALTER id TYPE bigint') if $layout eq 'packed';
 	stop_clients();
 	is(join(' ', differences($pg->db, 'item', 'twin'), $pg->value(q{SELECT sum(bad) FROM htable_check_table('item')}),
 		leftovers($pg->db)), '0 0 0', '... with the rows of its twin, and complete indexes');

@@ -1,6 +1,7 @@
 # upgrade_twins.pl - random migrations of a moved table, and the statements after them, act as on a local table.
 #
 # The migrations add columns with defaults, drop NOT NULL, change types, and create indexes that HBase cannot build.
+# The packed table has a document and a sparse column, and its serial key becomes a bigint halfway.
 use strict;
 use warnings;
 
@@ -62,7 +63,9 @@ sub statement
 		'UPDATE t SET c = ' . value_of() . ' WHERE id = ' . id(), 'UPDATE t SET c = DEFAULT WHERE id = ' . id(),
 		'UPDATE t SET c = NULL WHERE id < 30 AND (' . predicate() . ')',
 		'UPDATE t SET id = ' . id() . ' WHERE id = ' . id() . ' RETURNING c',
-		'DELETE FROM t WHERE id = ' . id() . ' AND (' . predicate() . ')');
+		'UPDATE t SET document = ' . pick('NULL', q{'[1]'}) . ', rare = ' . pick('NULL', 1) . ' WHERE id = ' . id(),
+		'SELECT id, document FROM t WHERE rare ' . pick('= 1', 'IS NOT NULL') . ' AND id < ' . pick(id(), 3 * 10**9),
+		'SELECT min(id), max(id) FROM t', 'DELETE FROM t WHERE id = ' . id() . ' AND (' . predicate() . ')');
 }
 
 sub migration
@@ -93,6 +96,13 @@ sub round
 	return both('ALTER TABLE t DROP c');
 }
 
+sub widen_key
+{
+	$foreign->do(q{SELECT htable_remove_parent('t')});
+	both($_) or die "$_ has failed\n" for 'ALTER TABLE t ALTER id TYPE bigint', 'INSERT INTO t VALUES (2 ^ 40, 1)';
+	return $foreign->do(q{SELECT htable_add_parent('t')});
+}
+
 $_->do(q{SET client_min_messages = error; SET timezone = 'UTC'; LOAD 'htable_fdw'}) for $local, $foreign;
 $local->do(q{CREATE TYPE mood AS ENUM ('good', 'bad'); CREATE SCHEMA twin; SET search_path = twin, public});
 $foreign->do(q{ALTER SERVER hbase OPTIONS (unbuilt_indexes 'on')});
@@ -100,11 +110,13 @@ $foreign->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells')}) if !$ENV{HTABL
 for my $layout (qw(cells packed))
 {
 	hbase_tables($foreign, $name, 'drops');
-	both('CREATE TABLE t (id int PRIMARY KEY, a int); CREATE INDEX by_a ON t (a);'
-		. ' INSERT INTO t SELECT g, g FROM generate_series(1, 1500) g WHERE g % 3 > 0');
+	both('CREATE TABLE t (id ' . pick(qw(serial smallserial)) . ' PRIMARY KEY, a int, document jsonb, rare int);'
+		. ' CREATE INDEX by_a ON t (a); CREATE INDEX by_rare ON t (rare, id); INSERT INTO t (id, a, rare)'
+		. ' SELECT g, g, CASE WHEN g % 20 = 0 THEN g % 3 END FROM generate_series(1, 1500) g WHERE g % 3 > 0');
 	$foreign->do("ALTER SERVER hbase OPTIONS (SET move_layout '$layout'); SELECT htable_move('t', 'hbase', '$name')");
 	$foreign->do(q{SELECT htable_add_parent('t')}) if $layout eq 'packed';
-	is(eval { round() for 1 .. $rounds; '' } // $@, '', "$layout: equal outcomes");
+	is(eval { round() for 1 .. $rounds / 2; '' } // $@, '', "$layout: equal outcomes");
+	is(eval { widen_key() if $layout eq 'packed'; round() for 1 .. $rounds / 2; '' } // $@, '', '... also later');
 	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
 	$foreign->do($layout eq 'packed' ? 'DROP TABLE t' : 'DROP FOREIGN TABLE t');
 	$local->do('DROP TABLE t');

@@ -46,7 +46,8 @@ my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => [
 	pushdown => ['sale'], tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member'], 'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
-	moves => ['event_2026_12'], moving => [qw(orders shipment iot:sample event_2025_12 event_2026_12)],
+	moves => ['event_2026_12'], moving => [qw(orders shipment shipment_2 iot:sample event_2025_12
+		event_2026_12)],
 	transactions => ['account'], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
