@@ -713,9 +713,9 @@ single_row_needs_redo(Commit *commit)
 }
 
 /*
- * Prepares the only written row for being sent before the local commit, or returns false if it cannot be.  If a write
- * that repeats indexed values arrived after a DELETE, it would revive the row without its entries, unless HBase tests
- * its conditions.
+ * Prepares the only written row for being sent before the local commit, or returns false if it cannot be.  If the write
+ * arrived after a DELETE, it would revive the row without its entries, unless HBase tests its conditions.  Where it
+ * cannot, only a write of indexed cells is worth htable_redo.
  */
 static bool
 protect_entries_from_late_row(const Commit *commit)
@@ -728,11 +728,11 @@ protect_entries_from_late_row(const Commit *commit)
 		const List *writes = ((CommitPart *) lfirst(lc))->writes;
 		HtableRowChange *row = writes != NIL && apply->indexes != NULL ? linitial(writes) : NULL;
 
-		if (row == NULL || !htable_change_may_write_columns(apply->indexes->cells, &row->net, false))
+		if (row == NULL)
 			continue;
 		row->keeps_conditions = *htable_servers_can(apply->connection, apply->table_name, RC_CAN_FILTER_CONDITIONS,
 													&row->key, 1);
-		return row->keeps_conditions;
+		return row->keeps_conditions || !htable_change_may_write_columns(apply->indexes->cells, &row->net, false);
 	}
 	return true;
 }

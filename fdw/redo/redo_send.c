@@ -209,11 +209,14 @@ static bool
 send_until_answered(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
 					const rc_journal_item *item)
 {
-	int64		began = sender->queued_at;
+	int64		began = htable_session_now(connection);
 	rc_endpoint_state endpoint = cached_endpoint(connection, table_name);
 
+	/* Items that were sent together share their time limit.  A lost connection does not add up their pauses. */
+	int64		spent_before = sender->writer != NULL ? began - sender->queued_at : 0;
+
 	if (sender->writer == NULL)
-		began = sender->heard_at = htable_session_now(connection);
+		sender->heard_at = began;
 	for (int losses = 1;; losses++)
 	{
 		rc_outcome	outcome = sender->writer != NULL ? RC_APPLIED : add_actions(sender, connection, item, endpoint);
@@ -228,13 +231,14 @@ send_until_answered(HtableRedoSender *sender, HtableConnection *connection, cons
 		rc_writer_close(sender->writer, outcome == RC_FAILED);
 		sender->writer = NULL;
 		if (outcome != RC_UNKNOWN ||
-			spent > (QueryCancelPending || ProcDiePending ? PATIENCE_MS :
-					 htable_session_options(connection)->operation_timeout))
+			spent_before + spent > (QueryCancelPending || ProcDiePending ? PATIENCE_MS :
+									htable_session_options(connection)->operation_timeout))
 			return outcome == RC_APPLIED;
 		/* A server may reset the connection of an oversized request before its answer can be read. */
 		if (item->change.len > MIN_OVERSIZED_BYTES && losses == MAX_LOST_JOINT_CALLS)
 			endpoint = RC_ENDPOINT_ABSENT;
-		htable_host_pause(htable_session_host(connection), began + spent + Min(MIN_PAUSE_MS + spent, MAX_PAUSE_MS));
+		if (losses > 1 || spent_before < MIN_PAUSE_MS)
+			htable_host_pause(htable_session_host(connection), began + spent + Min(MIN_PAUSE_MS + spent, MAX_PAUSE_MS));
 	}
 }
 

@@ -5,12 +5,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(release_is_before);
+use HTableTest qw(now_ms release_is_before);
 use HTableUtils qw(outcome);
 use HTableWaits;
 use Test::More;
 
-use constant { MANY_TABLES => 16, RUNS => 2 };
+use constant { MANY_TABLES => 16, RUNS => 2, LONGEST_RESEND_MS => 4000 };
 
 plan skip_all => 'the numbers are those of region servers that test filters' if release_is_before('2.4');
 my $t = HTableTest->begin('waits', bare => 1);
@@ -103,7 +103,7 @@ for my $layout (qw(cells packed))
 	# The write of a locked row follows a lookup, and would need no condition in a table without indexes.
 	$number++;
 	$meter->waits($db, s/#/$number/gr) for 'BEGIN; SELECT FROM book WHERE id = # FOR UPDATE',
-		q{UPDATE book SET year = year, title = 'late' WHERE id = #};
+		q{UPDATE book SET title = 'late' WHERE id = #};
 	my ($state) = $meter->run($db, 'COMMIT', sub { $_[3] =~ /late/ && kill(INT => $db->{pg_pid}) ? 'request' : undef });
 	$meter->waits($db, "DELETE FROM book WHERE id = $number");
 	$meter->deliver_lost_request;
@@ -141,6 +141,13 @@ for ([ $add, 2 ], [ 'INSERT INTO @ VALUES (-#, 1, 1)', 3 ], [ 'DELETE FROM @ WHE
 	my ($sql, $most) = @$_;
 	cmp_ok(waits(in_tables(MANY_TABLES, $sql), 'COMMIT'), '<=', $most, "16 tables, $most waits at COMMIT: $sql");
 }
+
+$number++;
+$meter->waits($db, in_tables(MANY_TABLES, $add) =~ s/#/$number/gr);
+my @sent;
+$meter->run($db, 'COMMIT',
+	sub { $_[3] =~ /\x02cf_/ && $_[3] !~ /may this be/ && push(@sent, now_ms()) == 1 ? 'request' : 0 });
+cmp_ok($sent[-1] - $sent[0], '<', LONGEST_RESEND_MS, 'after a lost connection, the pauses of the tables do not add up');
 cmp_ok(with_switch_off('commit_overlap', in_tables(3, $add), 'COMMIT'), '>=', 6, '... unless turned off');
 
 my @waits = waits_of('', join '; ', in_tables(1, $add), 'SELECT n FROM t1 WHERE id = #',

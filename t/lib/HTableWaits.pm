@@ -35,6 +35,7 @@ sub _pass_answers    ## no critic (ProhibitUnusedPrivateSubroutines)
 		$link->{withheld} .= substr $link->{answers}, 0, length $frame, '';
 		$link->{unanswered}--;
 	}
+	$self->_close($link) if $link->{cut} && $link->{unanswered} <= 0;
 	return;
 }
 

@@ -33,7 +33,8 @@ for my $layout (@layouts)
 		$pg->run("CREATE TABLE $name (id int PRIMARY KEY, n int, remark text)", "CREATE INDEX ON $name (n)",
 			"SELECT htable_move('$name', 'gated', '@{[ $t->table($name =~ tr/./_/r) ]}')",
 			"CREATE FOREIGN TABLE ${name}_seen (id int) SERVER direct OPTIONS (table_name '"
-				. $t->table($name =~ tr/./_/r) . "', family 'd', key 'id', encoding 'postgres', updatable 'false')");
+				. $t->table($name =~ tr/./_/r) . "', family 'd', key 'id', encoding 'postgres',"
+				. q{ write_mode 'transaction', updatable 'false')});
 	}
 }
 
@@ -111,12 +112,14 @@ for (@layouts)
 		eventually(sub { $standby->value("SELECT pg_last_wal_replay_lsn() >= '$lsn'") });
 		@seen = (stored(), map { $readers[0]->do(reading($_)) } qw(line note));
 		push @seen, map { state_of($_, q{SET LOCAL statement_timeout = '50ms'; } . reading('orders')) } @readers;
-		push @seen, state_of($readers[0], q{SET LOCAL lock_timeout = '50ms'; } . reading('orders'));
+		push @seen, map { state_of($readers[0], q{SET LOCAL lock_timeout = '50ms'; } . reading('orders') . $_) }
+			'', ' FOR UPDATE SKIP LOCKED';
 		$_->do(reading('orders'), { pg_async => PG_ASYNC }) for @readers;
 		return;
 	});
 	is("@seen[ 0 .. 2 ]", 'line note 1 1', "$layout: a stalled table delays neither the others nor their readers");
 	is("@seen[ 3 .. 5 ]", '57014 57014 55P03', '... and its own readers obey their timeouts');
+	is($seen[6], '', '... unless they skip locked rows');
 	is(join(' ', map { $_->pg_result } @readers), '1 1', '... or find the order, on the primary and on a standby');
 
 	begin_order();
