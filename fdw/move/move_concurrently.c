@@ -540,7 +540,7 @@ declaration_of_copy(const MoveCall *call)
 	for (int i = 0; i < declaration.natts; i++)
 		declaration.column_options[i] = GetForeignColumnOptions(call->state.copy, i + 1);
 	table_close(rel, NoLock);
-	call->move->packs = htable_foreign_table_has_elements(call->state.copy);
+	call->move->packs = element_widths != NULL;
 	return declaration;
 }
 

@@ -187,9 +187,19 @@ htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_p
 	htable_move_act_as_caller(move, false);
 }
 
+char *
+htable_move_name_of_generated_key(const HtableTableMove *move)
+{
+	char	   *name = "rowid";
+
+	while (get_attnum(move->relid, name) != InvalidAttrNumber)
+		name = psprintf("%s_", name);
+	return name;
+}
+
 /*
  * A unique index on NOT NULL columns gives the key.  Otherwise the hint adds a column, whose valid CHECK spares ADD
- * PRIMARY KEY its scan.
+ * PRIMARY KEY its scan.  A partition cannot get one.
  */
 char *
 htable_move_hint_for_missing_key(const HtableTableMove *move)
@@ -203,8 +213,10 @@ htable_move_hint_for_missing_key(const HtableTableMove *move)
 											 "ON attrelid = $1 AND attnum = number WHERE indrelid = $1 AND indisunique "
 											 "AND indisvalid AND indpred IS NULL GROUP BY indexrelid "
 											 "HAVING every(attnotnull IS TRUE) ORDER BY count(*), indexrelid");
-	const char *column = unique != NIL ? linitial(unique) : htable_move_name_of_generated_key(move);
-	const char *fill = unique != NIL ? "" :
+	bool		adds_column = unique == NIL && !get_rel_relispartition(move->relid);
+	const char *column = adds_column ? htable_move_name_of_generated_key(move) :
+		unique != NIL ? linitial(unique) : "<columns that are unique and NOT NULL>";
+	const char *fill = !adds_column ? "" :
 		psprintf("ALTER TABLE %1$s ADD %2$s uuid, ALTER %2$s SET DEFAULT gen_random_uuid();\n"
 				 "UPDATE %1$s SET %2$s = DEFAULT WHERE %2$s IS NULL;\n"
 				 "ALTER TABLE %1$s ADD CONSTRAINT has_%2$s CHECK (%2$s IS NOT NULL) NOT VALID;\n"
@@ -212,7 +224,7 @@ htable_move_hint_for_missing_key(const HtableTableMove *move)
 
 	return psprintf("Use htable_move(). Or add one without a long lock%s:\n%s"
 					"CREATE UNIQUE INDEX CONCURRENTLY %s ON %s (%s);\nALTER TABLE %s ADD PRIMARY KEY USING INDEX %s;",
-					unique != NIL ? "" : ", and run the UPDATE in batches", fill, index, table, column, table, index);
+					adds_column ? ", and run the UPDATE in batches" : "", fill, index, table, column, table, index);
 }
 
 /* Is the key column that htable_move has added still unchanged, and does no other object depend on it? */

@@ -100,16 +100,6 @@ choose_row_key_columns(HtableTableMove *move, ArrayType *names)
 	}
 }
 
-char *
-htable_move_name_of_generated_key(const HtableTableMove *move)
-{
-	char	   *name = "rowid";
-
-	while (get_attnum(move->relid, name) != InvalidAttrNumber)
-		name = psprintf("%s_", name);
-	return name;
-}
-
 static void
 add_generated_key_column(HtableTableMove *move)
 {

@@ -200,6 +200,9 @@ extern void htable_move_set_not_null(const HtableTableMove *move, List *key);
 /* Adds a primary key or unique constraint with the default name. */
 extern void htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_primary);
 
+/* Returns a name that no column of the table has. */
+extern char *htable_move_name_of_generated_key(const HtableTableMove *move);
+
 /* Returns a hint with the statements that give the table a primary key without a long lock. */
 extern char *htable_move_hint_for_missing_key(const HtableTableMove *move);
 
@@ -231,9 +234,6 @@ extern void htable_move_prepare(HtableTableMove *move, const char *server_name, 
 
 /* Drops the foreign keys for the duration of the call, and raises 0A000 if the table has obstacles. */
 extern void htable_move_check_table(HtableTableMove *move);
-
-/* Returns a name that no column of the table has. */
-extern char *htable_move_name_of_generated_key(const HtableTableMove *move);
 
 /* Sets move->packs, and returns all options of the foreign table.  `definition` is its local_definition. */
 extern HtableMoveDeclaration htable_move_declare(HtableTableMove *move, HtableConnection *connection,

@@ -6,6 +6,7 @@
 #include "source.h"
 #include "fdw/redo/redo.h"
 
+#include "executor/executor.h"
 #include "miscadmin.h"
 
 void
@@ -240,6 +241,24 @@ read_without_names(const HtableScanDesc *desc, const HtableTest *test, const rc_
 	return read;
 }
 
+/* Another scan of the table counts too, since the workers of a queue choose their candidates in a sub-select. */
+static bool
+statement_skips_locked_rows(const HtableScanDesc *desc)
+{
+	EState	   *estate = desc->node->ss.ps.state;
+	ListCell   *lc;
+
+	foreach(lc, estate->es_plannedstmt->rowMarks)
+	{
+		const PlanRowMark *mark = lfirst(lc);
+
+		if (mark->waitPolicy == LockWaitSkip && mark->strength != LCS_FORKEYSHARE &&
+			exec_rt_fetch(mark->rti, estate)->relid == desc->mapping->relid)
+			return true;
+	}
+	return false;
+}
+
 bool
 htable_fetch_source_open(HtableSource *source, HtableRequest *request)
 {
@@ -249,7 +268,7 @@ htable_fetch_source_open(HtableSource *source, HtableRequest *request)
 	fetch->table_name = source->desc->mapping->table_name;
 	fetch->total = &source->desc->counters.stats;
 	fetch->feed = request->feed;
-	fetch->skips_locked = request->skips_locked;
+	fetch->skips_locked = statement_skips_locked_rows(source->desc);
 	htable_fetch_open(fetch, &request->read);
 	if (request->names_families)
 		fetch->otherwise = read_without_names(source->desc, request->test, &request->read);

@@ -108,30 +108,38 @@ add_dropped_elements(HtableMapping *mapping)
 }
 
 /* A later column may have been given a dropped column's cell, and a map may show it. */
+static bool
+shows_cell(const HtableMapping *mapping, const rc_column *cell)
+{
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column != NULL && rc_bytes_equal(column->family, cell->family) &&
+			(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, cell->qualifier) :
+			 rc_bytes_equal(column->qualifier, cell->qualifier)))
+			return true;
+	}
+	return htable_cell_is_marker(mapping, &(rc_cell) {.family = cell->family,.qualifier = cell->qualifier});
+}
+
 static void
 add_dropped_cells(HtableMapping *mapping)
 {
 	ListCell   *lc;
 
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_MAP)
-			return;
-	}
 	foreach(lc, htable_option_entries(mapping->options->former_columns))
 	{
 		const char *entry = lfirst(lc);
 		const char *colon = strchr(entry, ':');
-		rc_cell		cell = {0};
+		rc_column  *cell;
 
 		if (colon == NULL)
 			continue;
-		cell.family = htable_option_bytes(pnstrdup(entry, colon - entry));
-		cell.qualifier = htable_option_bytes(colon + 1);
-		if (!htable_cell_is_declared(mapping, &cell) && !htable_cell_is_marker(mapping, &cell))
-			mapping->dropped_cells = lappend(mapping->dropped_cells, memcpy(palloc_object(rc_column),
-																			&(rc_column) {cell.family, cell.qualifier},
-																			sizeof(rc_column)));
+		cell = palloc_object(rc_column);
+		*cell = (rc_column) {htable_option_bytes(pnstrdup(entry, colon - entry)), htable_option_bytes(colon + 1)};
+		if (!shows_cell(mapping, cell))
+			mapping->dropped_cells = lappend(mapping->dropped_cells, cell);
 	}
 }
 
@@ -162,7 +170,8 @@ htable_complete_packed_cells(HtableMapping *mapping)
 	foreach(lc, firsts)
 		check_positions(mapping, htable_positioned_columns(mapping, lfirst(lc)));
 	add_dropped_elements(mapping);
-	if (mapping->options->local_definition != NULL && mapping->options->element_widths != NULL)
+	if (mapping->options->local_definition != NULL && mapping->options->element_widths != NULL &&
+		mapping->options->exclusive)
 		add_dropped_cells(mapping);
 }
 

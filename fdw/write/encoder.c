@@ -41,6 +41,8 @@ struct HtableEncoder
 	bool		adds_marker;	/* no column shows it */
 	rc_bytes	marker_value;
 	bool		erases_dropped;	/* The values of dropped columns are removed. */
+	bool		knows_writers;	/* is_only_writer is set. */
+	bool		is_only_writer;
 	bool		may_collide;	/* two columns may be the same cell */
 };
 
@@ -293,6 +295,24 @@ htable_encoder_erase_dropped_values(HtableEncoder *encoder)
 	encoder->erases_dropped = true;
 }
 
+/* A dropped column may only have shown the cell of another writer.  The catalog is searched once such a cell is met. */
+static bool
+erases_dropped_cell(HtableEncoder *encoder, const rc_cell *cell)
+{
+	ListCell   *lc;
+
+	foreach(lc, encoder->mapping->dropped_cells)
+	{
+		if (htable_column_order(lfirst(lc), &(rc_column) {cell->family, cell->qualifier}) != 0)
+			continue;
+		if (!encoder->knows_writers)
+			encoder->is_only_writer = !htable_has_other_writable_table(encoder->mapping);
+		encoder->knows_writers = true;
+		return encoder->is_only_writer;
+	}
+	return false;
+}
+
 bool
 htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_cell *cell)
 {
@@ -307,10 +327,7 @@ htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_ce
 	for (int m = 0; m < encoder->nmaps && !shown; m++)
 		shown = (row->replaced & (UINT64CONST(1) << m)) != 0 &&
 			in_map(encoder->maps[m], cell->family, cell->qualifier);
-	for (int i = 0; i < list_length(encoder->mapping->dropped_cells) && encoder->erases_dropped && !shown; i++)
-		shown = htable_column_order(list_nth(encoder->mapping->dropped_cells, i),
-									&(rc_column) {cell->family, cell->qualifier}) == 0;
-	return shown;
+	return shown || (encoder->erases_dropped && erases_dropped_cell(unconstify(HtableEncoder *, encoder), cell));
 }
 
 /* ---- columns ---- */

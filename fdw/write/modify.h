@@ -150,6 +150,9 @@ extern rc_bytes htable_packed_cell_encode(const HtableMapping *mapping, const Ht
 /* Has a moved table dropped columns whose values a write in this mode may erase? */
 extern bool htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mode);
 
+/* Can another foreign table of this database write an HBase table of the same name? */
+extern bool htable_has_other_writable_table(const HtableMapping *mapping);
+
 /* Returns the marker's value if all of its elements are dropped. */
 extern rc_bytes htable_packed_cell_of_dropped_elements(const HtableMapping *mapping);
 

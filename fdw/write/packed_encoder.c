@@ -37,13 +37,14 @@ htable_packed_cell_add(const HtableMapping *mapping, List **cells, HtableColumn 
 	cell->elements = Max(cell->elements, column->element);
 }
 
-/* In mode "through", a ROLLBACK of DROP COLUMN would restore the column, but not its values. */
+/* Unless the rows are sent after the local commit, a rollback of DROP COLUMN would restore it without its values. */
 bool
 htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mode)
 {
 	bool		may_erase = mapping->options->local_definition != NULL && mapping->options->former_columns != NULL;
+	bool		is_atomic = mode == HTABLE_WRITE_TRANSACTION && mapping->options->exclusive && htable_enable_exclusive;
 
-	for (int attnum = 1; attnum <= mapping->natts && may_erase && mode != HTABLE_WRITE_TRANSACTION; attnum++)
+	for (int attnum = 1; attnum <= mapping->natts && may_erase && !is_atomic; attnum++)
 	{
 		HeapTuple	tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(mapping->relid), Int16GetDatum(attnum));
 
@@ -52,6 +53,19 @@ htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mo
 		ReleaseSysCache(tuple);
 	}
 	return may_erase;
+}
+
+bool
+htable_has_other_writable_table(const HtableMapping *mapping)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_foreign_tables_naming(mapping->serverid, mapping->table_name))
+	{
+		if (lfirst_oid(lc) != mapping->relid && htable_is_writable(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
 }
 
 /* Opens the cell that was read, if any, and returns the number of elements to write. */

@@ -60,6 +60,12 @@ $db->do(q{CREATE FOREIGN TABLE cells (k bytea OPTIONS (column ':key'), q text OP
 	. q{ v bytea OPTIONS (column ':value')) SERVER hbase OPTIONS (shape 'cells', family 'd', max_versions '1',}
 	. " updatable 'false', table_name '${prefix}_reading')");
 my $drop = 'ALTER TABLE reading DROP secret, DROP scan, DROP often';
+$db->do("BEGIN; ALTER FOREIGN TABLE reading OPTIONS (SET exclusive 'false'); $drop;"
+	. q{ UPDATE reading SET hash = hash WHERE id = 7; CREATE TEMP TABLE kept AS SELECT v FROM cells WHERE q = '_'}
+	. q{ AND k = '\x8000000000000007'});
+is(outcome($db, q{SELECT position('secret' IN v) > 0 FROM kept}), 1,
+	"a shared table, whose COMMIT may fail after its writes, keeps the values in the DROP's transaction");
+$db->do('ROLLBACK');
 for my $mode (qw(through transaction))
 {
 	$db->do("BEGIN; SET LOCAL htable_fdw.write_mode = '$mode'; $drop;"
@@ -74,6 +80,16 @@ $db->do($_) for 'UPDATE reading SET hash = NULL WHERE id BETWEEN 2 AND 3',
 is(join('|', map { secrets_of_row($_) } 1 .. 6), '|||||_; scan', 'an UPDATE erases the dropped values of its rows');
 is(outcome($db, q{SELECT id, encode(hash, 'hex') FROM reading WHERE id < 7}),
 	'1,01; 2,NULL; 3,NULL; 4,03; 5,0204; 6,01', '... and keeps the others');
+
+$db->do('CREATE TABLE paper (id bigint PRIMARY KEY, kept jsonb, gone jsonb)');
+$db->do("CALL htable_move_concurrently('paper', 'hbase', '${prefix}_paper')");
+$db->do(q{INSERT INTO paper VALUES (1, '1', '1'), (2, '2', '2'); ALTER TABLE paper DROP gone});
+$db->do('CREATE FOREIGN TABLE margin (id bigint, gone jsonb) SERVER hbase'
+	. " OPTIONS (table_name '${prefix}_paper', family 'd', key 'id', encoding 'postgres')");
+$db->do($_) for q{UPDATE paper SET kept = kept || '0' WHERE id = 1},
+	q{ALTER FOREIGN TABLE margin OPTIONS (updatable 'false')}, q{UPDATE paper SET kept = kept || '0' WHERE id = 2};
+is(outcome($db, 'TABLE margin'), '1,1; 2,NULL',
+	"a table without packed columns erases too, but not another writer's cell");
 
 # ---- keys that can become wider ----
 
@@ -127,6 +143,10 @@ $db->do('ALTER TABLE young ALTER id DROP DEFAULT');
 is(state_of($db, "BEGIN; INSERT INTO young VALUES (1); ALTER TABLE young ALTER id TYPE $_"), '0A000',
 	"a key with rows cannot become $_") and $db->do('ROLLBACK') for qw(text numeric float8);
 is(outcome($db, q{ALTER TABLE young ALTER id TYPE text; INSERT INTO young VALUES ('a')}), 1, '... unlike an empty one');
+
+$db->do('CREATE TABLE event (at int, id serial, PRIMARY KEY (at, id)) PARTITION BY LIST (at);'
+	. ' CREATE TABLE old PARTITION OF event DEFAULT');
+like(move('old'), qr/key column "id" .* can no longer become a bigint/, "a partition's move warns of its parent's key");
 
 $db->do(q{ALTER SERVER hbase OPTIONS (SET move_layout 'cells'); CREATE TABLE shared (id serial PRIMARY KEY, n int)});
 like(move('shared') . columns_with('shared', 'length'), qr/key column "id" .* can no longer become a bigint.*\n$/s,

@@ -113,7 +113,7 @@ for (@layouts)
 		@seen = (stored(), map { $readers[0]->do(reading($_)) } qw(line note));
 		push @seen, map { state_of($_, q{SET LOCAL statement_timeout = '50ms'; } . reading('orders')) } @readers;
 		push @seen, map { state_of($readers[0], q{SET LOCAL lock_timeout = '50ms'; } . reading('orders') . $_) }
-			'', ' FOR UPDATE SKIP LOCKED';
+			'', " AND id = ANY (ARRAY(SELECT id FROM $layout.orders_seen)) FOR UPDATE SKIP LOCKED";
 		$_->do(reading('orders'), { pg_async => PG_ASYNC }) for @readers;
 		return;
 	});
