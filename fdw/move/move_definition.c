@@ -222,7 +222,7 @@ htable_move_hint_for_missing_key(const HtableTableMove *move)
 				 "ALTER TABLE %1$s ADD CONSTRAINT has_%2$s CHECK (%2$s IS NOT NULL) NOT VALID;\n"
 				 "ALTER TABLE %1$s VALIDATE CONSTRAINT has_%2$s;\n", table, column);
 
-	return psprintf("Use htable_move(). Or add one without a long lock%s:\n%s"
+	return psprintf("Use htable_move(), if necessary with \"key\". Or add one without a long lock%s:\n%s"
 					"CREATE UNIQUE INDEX CONCURRENTLY %s ON %s (%s);\nALTER TABLE %s ADD PRIMARY KEY USING INDEX %s;",
 					adds_column ? ", and run the UPDATE in batches" : "", fill, index, table, column, table, index);
 }

@@ -123,7 +123,6 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 	int			element = 1;
 	int			position = 1;
 	const char *widths = "";
-	bool		has_values = attnums != NIL;
 	ListCell   *lc;
 
 	foreach(lc, move->key)
@@ -153,7 +152,6 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 			widths = psprintf("%s%s%d", widths, widths[0] != '\0' ? "," : "", width);
 		}
 	}
-	/* The option also marks a packed table whose columns all keep their own cells. */
-	if (has_values)
-		declaration->options = htable_move_append_option(declaration->options, "element_widths", widths);
+	/* The option also marks a packed table without elements. */
+	declaration->options = htable_move_append_option(declaration->options, "element_widths", widths);
 }

@@ -61,25 +61,27 @@ warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *c
 						 format_type_with_typemod(column->typid, column->typmod))));
 }
 
-/* Returns the parent once for each of its unique indexes. */
-static List *
-parents_with_unique_index(const HtableTableMove *move)
-{
-	return htable_move_run_sql(move, "SELECT indrelid::regclass FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
-							   "WHERE inhrelid = $1 AND indisunique");
-}
-
-/* PostgreSQL cannot rebuild the unique index of a table with foreign partitions. */
+/*
+ * PostgreSQL cannot rebuild the unique index of a table with foreign partitions.  The type of a partition key could not
+ * be changed before the move either.
+ */
 static void
 warn_if_key_cannot_widen(const HtableTableMove *move, const HtableColumn *column)
 {
-	bool		has_keyed_parent = get_rel_relispartition(move->relid) && parents_with_unique_index(move) != NIL;
+	List	   *in_parent = !get_rel_relispartition(move->relid) ? NIL :
+		htable_move_run_sql(move, "SELECT attnum = ANY (partattrs) FROM pg_inherits "
+							"JOIN pg_partitioned_table ON partrelid = inhparent "
+							"JOIN pg_attribute ON attrelid = inhparent AND attname = %s WHERE inhrelid = $1 "
+							"AND (attnum = ANY (partattrs) OR EXISTS (SELECT FROM pg_index WHERE indrelid = inhparent "
+							"AND indisunique AND attnum = ANY (indkey)))",
+							quote_literal_cstr(get_attname(move->relid, column->attnum, false)));
 
-	if ((has_keyed_parent || !column->codec->is_wide) && htable_move_key_may_run_out(move, column->attnum))
+	if ((in_parent != NIL ? strcmp(linitial(in_parent), "f") == 0 : !column->codec->is_wide) &&
+		htable_move_key_may_run_out(move, column->attnum))
 		ereport(WARNING,
 				(errmsg("key column \"%s\" of table \"%s\" can no longer become a bigint", column->name, move->relname),
 				 errdetail("If it runs out of values, the table must be moved back, which locks it."),
-				 move->packs || has_keyed_parent ? errhint("Change its type before the move.") :
+				 move->packs || in_parent != NIL ? errhint("Change its type before the move.") :
 				 errhint("Change its type before the move, or use the server option move_layout 'packed'.")));
 }
 
@@ -104,7 +106,9 @@ report_columns_with_own_cells(const HtableTableMove *move, const HtableMapping *
 static void
 report_upserts_through_parent(const HtableTableMove *move)
 {
-	List	   *parents = parents_with_unique_index(move);
+	List	   *parents = htable_move_run_sql(move, "SELECT indrelid::regclass FROM pg_inherits "
+											  "JOIN pg_index ON indrelid = inhparent "
+											  "WHERE inhrelid = $1 AND indisunique");
 
 	if (list_length(parents) > 1 ||
 		(parents != NIL && htable_describe_unique_row_key(get_partition_parent(move->relid, true), true) == NULL))

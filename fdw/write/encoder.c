@@ -244,7 +244,8 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 	encoder->clears_map = palloc0(sizeof(bool) * Max(mapping->natts, 1));
 	encoder->overwrites = cleared != NULL;
 	encoder->adds_marker = mapping->has_marker && !htable_cell_is_declared(mapping, &marker);
-	encoder->marker_value = encoder->adds_marker && mapping->options->element_widths != NULL ?
+	encoder->marker_value = encoder->adds_marker && mapping->options->element_widths != NULL &&
+		(mapping->options->element_widths[0] != '\0' || mapping->options->former_columns != NULL) ?
 		htable_packed_cell_of_dropped_elements(mapping) : htable_bytes_view(&plain_marker, 1);
 	for (int i = 0; i < mapping->natts; i++)
 	{

@@ -144,9 +144,10 @@ is(state_of($db, "BEGIN; INSERT INTO young VALUES (1); ALTER TABLE young ALTER i
 	"a key with rows cannot become $_") and $db->do('ROLLBACK') for qw(text numeric float8);
 is(outcome($db, q{ALTER TABLE young ALTER id TYPE text; INSERT INTO young VALUES ('a')}), 1, '... unlike an empty one');
 
-$db->do('CREATE TABLE event (at int, id serial, PRIMARY KEY (at, id)) PARTITION BY LIST (at);'
+$db->do('CREATE TABLE event (at serial, id serial, PRIMARY KEY (at, id)) PARTITION BY LIST (at);'
 	. ' CREATE TABLE old PARTITION OF event DEFAULT');
-like(move('old'), qr/key column "id" .* can no longer become a bigint/, "a partition's move warns of its parent's key");
+is(join(' ', move('old') =~ /key column "(\w+)" .* can no longer become a bigint/g), 'id',
+	"a partition's move warns of its parent's key, except for the partition key");
 
 $db->do(q{ALTER SERVER hbase OPTIONS (SET move_layout 'cells'); CREATE TABLE shared (id serial PRIMARY KEY, n int)});
 like(move('shared') . columns_with('shared', 'length'), qr/key column "id" .* can no longer become a bigint.*\n$/s,
