@@ -45,7 +45,7 @@ sub requests
 sub DESTROY
 {
 	my ($self) = @_;
-	local $? = $?;
+	local $? = 0;
 	kill 'TERM', $self->{pid};
 	waitpid $self->{pid}, 0;
 	return;

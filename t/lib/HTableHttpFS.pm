@@ -56,7 +56,7 @@ sub url { return "webhdfs://localhost:$_[0]{port}" }
 sub DESTROY
 {
 	my ($self) = @_;
-	local $? = $?;
+	local $? = 0;
 	kill 'KILL', $self->{pid};
 	waitpid $self->{pid}, 0;
 	return;
