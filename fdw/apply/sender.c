@@ -191,7 +191,6 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 	{
 		rc_writer_config config = {.durability = durability,.all_results = htable_write_observer != NULL};
 		rc_error	err;
-		bool		has_endpoint;
 
 		sender = palloc(sizeof(HtableSender));
 		*sender = (HtableSender) {.owner = owner,.connection = connection,.durability = durability,.table_name = pstrdup(table_name)};
@@ -199,8 +198,7 @@ htable_sender_begin(MemoryContext owner, Oid serverid, Oid userid, const char *t
 		sender->phoenix = (HtableIndexWrites) {owner, connection, sender->table_name};
 		sender->gate = (rc_write_gate) {may_send, sender, &sender->phoenix.attributes};
 		config.gate = &sender->gate;
-		if (htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ROWS, &has_endpoint))
-			config.endpoint = sender->endpoint = has_endpoint ? RC_ENDPOINT_PRESENT : RC_ENDPOINT_ABSENT;
+		config.endpoint = sender->endpoint = htable_cached_rows_endpoint(connection, table_name);
 		htable_at_reset(owner, release_failed, sender);
 		if (rc_writer_open(htable_session_client(connection), htable_text_bytes(sender->table_name), &config, &sender->writer, &err) != RC_OK)
 			htable_raise(connection, table_name, &err);

@@ -188,10 +188,8 @@ htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_p
 }
 
 char *
-htable_move_name_of_generated_key(const HtableTableMove *move)
+htable_move_unused_column_name(const HtableTableMove *move, char *name)
 {
-	char	   *name = "rowid";
-
 	while (get_attnum(move->relid, name) != InvalidAttrNumber)
 		name = psprintf("%s_", name);
 	return name;
@@ -214,7 +212,7 @@ htable_move_hint_for_missing_key(const HtableTableMove *move)
 											 "AND indisvalid AND indpred IS NULL GROUP BY indexrelid "
 											 "HAVING every(attnotnull IS TRUE) ORDER BY count(*), indexrelid");
 	bool		adds_column = unique == NIL && !get_rel_relispartition(move->relid);
-	const char *column = adds_column ? htable_move_name_of_generated_key(move) :
+	const char *column = adds_column ? htable_move_unused_column_name(move, HTABLE_GENERATED_KEY) :
 		unique != NIL ? linitial(unique) : "<columns that are unique and NOT NULL>";
 	const char *fill = !adds_column ? "" :
 		psprintf("ALTER TABLE %1$s ADD %2$s uuid, ALTER %2$s SET DEFAULT gen_random_uuid();\n"

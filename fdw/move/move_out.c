@@ -103,7 +103,7 @@ choose_row_key_columns(HtableTableMove *move, ArrayType *names)
 static void
 add_generated_key_column(HtableTableMove *move)
 {
-	char	   *name = htable_move_name_of_generated_key(move);
+	char	   *name = htable_move_unused_column_name(move, HTABLE_GENERATED_KEY);
 
 	htable_move_run_sql(move, "ALTER TABLE %s ADD %s uuid NOT NULL DEFAULT gen_random_uuid()",
 						move->qualified, quote_identifier(name));
@@ -206,11 +206,7 @@ set_foreign_column_options(HtableTableMove *move, HtableMoveDeclaration *declara
 static char *
 row_marker(const HtableTableMove *move)
 {
-	char	   *qualifier = "_";
-
-	while (get_attnum(move->relid, qualifier) != InvalidAttrNumber)
-		qualifier = psprintf("%s_", qualifier);
-	return psprintf("%s:%s", HTABLE_MOVE_FAMILY, qualifier);
+	return psprintf("%s:%s", HTABLE_MOVE_FAMILY, htable_move_unused_column_name(move, "_"));
 }
 
 List *

@@ -200,8 +200,11 @@ extern void htable_move_set_not_null(const HtableTableMove *move, List *key);
 /* Adds a primary key or unique constraint with the default name. */
 extern void htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_primary);
 
-/* Returns a name that no column of the table has. */
-extern char *htable_move_name_of_generated_key(const HtableTableMove *move);
+/* The name of the key column that a table without a primary key gets. */
+#define HTABLE_GENERATED_KEY	"rowid"
+
+/* Appends underscores to a name until no column of the table has it. */
+extern char *htable_move_unused_column_name(const HtableTableMove *move, char *name);
 
 /* Returns a hint with the statements that give the table a primary key without a long lock. */
 extern char *htable_move_hint_for_missing_key(const HtableTableMove *move);

@@ -4,6 +4,7 @@
  *
  * This code runs after the commit record, where an error is a PANIC.  So it uses only regionclient and memory that was
  * allocated before.  There CHECK_FOR_INTERRUPTS does nothing, and a pending interrupt only ends a stalled wait.
+ * The COMMIT's HtableSender has made each table's entry in the cache of endpoints, so using that allocates nothing.
  */
 #include "redo.h"
 
@@ -160,17 +161,6 @@ await_outcomes(HtableRedoSender *sender, HtableConnection *connection, const rc_
 	return status != RC_OK ? RC_FAILED : take_results(sender, item->table, worst);
 }
 
-/* The COMMIT's HtableSender has made the cache's entry, so this allocates nothing after the commit record. */
-static rc_endpoint_state
-cached_endpoint(HtableConnection *connection, const char *table_name)
-{
-	bool		has_endpoint;
-
-	if (!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ROWS, &has_endpoint))
-		return RC_ENDPOINT_UNKNOWN;
-	return has_endpoint ? RC_ENDPOINT_PRESENT : RC_ENDPOINT_ABSENT;
-}
-
 rc_writer *
 htable_redo_queue(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
 				  const rc_journal_item *item)
@@ -178,7 +168,7 @@ htable_redo_queue(HtableRedoSender *sender, HtableConnection *connection, const 
 	rc_writer  *writer = NULL;
 
 	sender->queued_at = sender->heard_at = htable_session_now(connection);
-	if (add_actions(sender, connection, item, cached_endpoint(connection, table_name)) == RC_APPLIED)
+	if (add_actions(sender, connection, item, htable_cached_rows_endpoint(connection, table_name)) == RC_APPLIED)
 		writer = sender->writer;
 	else
 		rc_writer_close(sender->writer, true);
@@ -210,7 +200,7 @@ send_until_answered(HtableRedoSender *sender, HtableConnection *connection, cons
 					const rc_journal_item *item)
 {
 	int64		began = htable_session_now(connection);
-	rc_endpoint_state endpoint = cached_endpoint(connection, table_name);
+	rc_endpoint_state endpoint = htable_cached_rows_endpoint(connection, table_name);
 
 	/* Items that were sent together share their time limit.  A lost connection does not add up their pauses. */
 	int64		spent_before = sender->writer != NULL ? began - sender->queued_at : 0;

@@ -46,6 +46,16 @@ htable_endpoint_is_known(HtableConnection *connection, const char *table_name, H
 	return htable_session_now(connection) < endpoint->until;
 }
 
+rc_endpoint_state
+htable_cached_rows_endpoint(HtableConnection *connection, const char *table_name)
+{
+	bool		has_endpoint;
+
+	if (!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ROWS, &has_endpoint))
+		return RC_ENDPOINT_UNKNOWN;
+	return has_endpoint ? RC_ENDPOINT_PRESENT : RC_ENDPOINT_ABSENT;
+}
+
 void
 htable_endpoint_learn(HtableConnection *connection, const char *table_name, HtableEndpointKind kind, bool there)
 {

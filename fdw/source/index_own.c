@@ -331,10 +331,8 @@ htable_write_may_change_column(const HtableMapping *table, const HtableColumn *c
 	{
 		const HtableColumn *other = bms_is_member(i + 1, written) ? table->columns[i] : NULL;
 
-		if (other != NULL && rc_bytes_equal(other->family, column->family) &&
-			(other->kind == HTABLE_COLUMN_MAP ? htable_map_has(other, column->qualifier) :
-			 rc_bytes_equal(other->qualifier, column->qualifier) &&
-			 (other->element == column->element || other->element * column->element == 0)))
+		if (other != NULL && htable_column_shows_cell(other, column->family, column->qualifier) &&
+			(other->element == column->element || other->element * column->element == 0))
 			return true;
 	}
 	return bms_is_member(column->attnum, written);

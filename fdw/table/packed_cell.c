@@ -113,11 +113,7 @@ shows_cell(const HtableMapping *mapping, const rc_column *cell)
 {
 	for (int i = 0; i < mapping->natts; i++)
 	{
-		const HtableColumn *column = mapping->columns[i];
-
-		if (column != NULL && rc_bytes_equal(column->family, cell->family) &&
-			(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, cell->qualifier) :
-			 rc_bytes_equal(column->qualifier, cell->qualifier)))
+		if (mapping->columns[i] != NULL && htable_column_shows_cell(mapping->columns[i], cell->family, cell->qualifier))
 			return true;
 	}
 	return htable_cell_is_marker(mapping, &(rc_cell) {.family = cell->family,.qualifier = cell->qualifier});

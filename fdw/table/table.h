@@ -265,6 +265,15 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 		memcmp(qualifier.data, map->qualifier.data, map->qualifier.len) == 0;
 }
 
+/* Does the column show this cell, as its own, as a packed one, or as a member of its map? */
+static inline bool
+htable_column_shows_cell(const HtableColumn *column, rc_bytes family, rc_bytes qualifier)
+{
+	return rc_bytes_equal(column->family, family) &&
+		(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, qualifier) :
+		 rc_bytes_equal(column->qualifier, qualifier));
+}
+
 /* ---- packed_cell.c: cells that hold several columns ---- */
 
 /*

@@ -302,9 +302,7 @@ overwrites_element(const HtableMapping *writer, const List *written, CmdType ope
 	{
 		const HtableColumn *column = lfirst(lc);
 
-		if (!rc_bytes_equal(column->family, other->family) ||
-			!(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, other->qualifier) :
-			  rc_bytes_equal(column->qualifier, other->qualifier)))
+		if (!htable_column_shows_cell(column, other->family, other->qualifier))
 			continue;
 		if (!htable_column_is_packed(column) || may_shift_element(column, other))
 			return true;
