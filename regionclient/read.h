@@ -256,6 +256,12 @@ extern rc_status rc_scanner_next(rc_scanner *scanner, const rc_row **row, rc_err
  */
 extern rc_status rc_scanner_poll(rc_scanner *scanner, const rc_row **row, rc_error *err);
 extern rc_status rc_scanner_watch(rc_scanner *scanner, int *fd, rc_error *err);
+/*
+ * Returns the number of the "stretch" to which the last row belongs; 0 as long as the rows come in order.  The rows of
+ * a stretch are consecutive in the order of the read, come in that order, and precede those of higher numbers in it.
+ */
+extern uint64_t rc_scanner_stretch(const rc_scanner *scanner);
+
 extern void rc_scanner_get_stats(const rc_scanner *scanner, rc_scanner_stats *stats);
 
 /*

@@ -135,6 +135,7 @@ typedef struct HtableRowChange
 	rc_row		current;		/* Visible cells of the last lookup. */
 	/* `net` with the MOB references that filters see in place of values, or NULL. */
 	const rc_netrow *net_with_mob_references;
+	bool		has_image;		/* Its before-image has been stored. */
 	const rc_row *indexed;		/* The stored cells of own indexes, if the change affects these and the row exists. */
 } HtableRowChange;
 
@@ -170,6 +171,8 @@ typedef struct HtableApply
 	MemoryContext context;
 	HtableIndexWrites *phoenix;	/* The sender's state for Phoenix's indexes. */
 	HtableIndexSet *indexes;	/* The own indexes that COMMIT maintains, or NULL. */
+	List	   *image_owners;	/* The HtableImageOwners for which COMMIT stores before-images. */
+	HtableImageWriter *image_writer;	/* Open from htable_apply_begin_images to htable_apply_end_images. */
 	int			references;		/* Number of htable_apply_begin calls that have not been ended. */
 
 	/*
@@ -326,6 +329,9 @@ extern HtableMultiGet htable_make_get_for_changes(const HtableApply *apply, List
 /* Tells a long lookup the foreign table and the kind of its first change, for the choice between Gets and scans. */
 extern void htable_describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first);
 
+/* Must the lookup read the whole row, since the change's conditions do not give its before-image? */
+extern bool htable_change_needs_lookup_for_image(const HtableApply *apply, const HtableRowChange *row);
+
 /* Returns a lookup without its callback, and empties the rows' `current` for its results. */
 extern HtableColumnLookup *htable_make_column_lookup(const HtableApply *apply, List *rows);
 
@@ -365,6 +371,21 @@ extern char *htable_key_constraint_name(const HtableMapping *mapping);
 
 /* Raises 23505 (unique_violation) for a row key of a foreign table. */
 extern void htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key) pg_attribute_noreturn();
+
+/* ---- apply_images.c: these functions do nothing without image_owners ---- */
+
+/*
+ * Store the images of locked rows, and must enclose their htable_apply_check_conditions and the derivation of their
+ * index entries.  Raises 40001 in REPEATABLE READ if a row has changed since the snapshot.
+ */
+extern void htable_apply_begin_images(HtableApply *apply, const List *writes);
+extern void htable_apply_end_images(HtableApply *apply, const List *writes);
+
+/* Stores the image of a change, unless it has one or writes nothing. */
+extern void htable_store_image_of_change(const HtableApply *apply, HtableRowChange *row, const rc_row *before);
+
+/* Reads and stores the images of an incomplete commit's locked rows. */
+extern void htable_store_images_of_late_rows(HtableApply *apply, List *rows);
 
 /* ---- apply_lost.c ---- */
 

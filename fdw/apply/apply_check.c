@@ -143,6 +143,8 @@ store_current_cells(void *ctx, int index, const rc_row *visible)
 	(void) htable_index_writes_check_row(check->apply->phoenix, row->key, &row->net, visible);
 	if (htable_change_affects_indexes(check->apply->indexes, &row->net))
 		row->indexed = htable_indexed_cells(check->apply->indexes, visible);
+	if (htable_change_needs_lookup_for_image(check->apply, row))
+		htable_store_image_of_change(check->apply, row, visible);
 	row->current.cells = cells;
 	for (size_t i = 0; i < visible->ncells; i++)
 	{
@@ -479,7 +481,8 @@ look_up_and_check_conditions(HtableApply *apply, List *rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if (change_concerns_columns(&row->net) && (row->refusals > 0 || !htable_commit_use_saved_state(apply, row)))
+		if (htable_change_needs_lookup_for_image(apply, row) ||
+			(change_concerns_columns(&row->net) && (row->refusals > 0 || !htable_commit_use_saved_state(apply, row))))
 			with_columns = lappend(with_columns, row);
 		/* A statement's DELETE of versions that compares no version relies only on the row's existence. */
 		if (row->net.nversions > 0 && (apply->policy->applies_to_current_row || row->net.nexists == 0))

@@ -222,6 +222,20 @@ qualifiers_beside_large_values(const List *rows)
 	return qualifiers;
 }
 
+bool
+htable_change_needs_lookup_for_image(const HtableApply *apply, const HtableRowChange *row)
+{
+	const HtableImageOwner *owner;
+
+	if (likely(apply->image_owners == NIL) || !rc_netrow_has_writes(&row->net))
+		return false;
+	owner = linitial(apply->image_owners);
+	if (list_length(apply->image_owners) > 1 || owner->relid != row->relid)
+		return true;
+	return !rc_netrow_has_any_family(&row->net.absent) &&
+		!(owner->has_one_cell && row->net.ncompared == 1 && row->net.compared->value.data != NULL);
+}
+
 /* Rows that only put cells are written even if HBase denies their lookup. */
 HtableColumnLookup *
 htable_make_column_lookup(const HtableApply *apply, List *rows)
@@ -230,6 +244,7 @@ htable_make_column_lookup(const HtableApply *apply, List *rows)
 	HtableMultiGet *get = &lookup->get;
 	bool		needs_old_entries = false;
 	bool		needs_all_values = false;
+	bool		needs_images = false;
 	ListCell   *lc;
 
 	*lookup = (HtableColumnLookup) {htable_make_get_for_changes(apply, rows), PG_INT64_MAX};
@@ -242,6 +257,7 @@ htable_make_column_lookup(const HtableApply *apply, List *rows)
 		HtableRowChange *row = lfirst(lc);
 
 		row->current.ncells = 0;
+		needs_images |= htable_change_needs_lookup_for_image(apply, row);
 		needs_old_entries |= htable_change_affects_indexes(apply->indexes, &row->net) &&
 			!rc_netrow_has_any_family(&row->net.absent);
 		lookup->earliest = Min(lookup->earliest, htable_earliest_explicit_timestamp(&row->net));
@@ -265,5 +281,12 @@ htable_make_column_lookup(const HtableApply *apply, List *rows)
 		get->used = families_used_by_changes(get, rows);
 	if (needs_old_entries)
 		htable_indexes_widen_lookup(apply->indexes, get);
+	if (needs_images)
+	{
+		get->no_values = false;
+		get->max_versions = 1;
+		get->used.n = get->nfamilies = get->nqualifiers = 0;
+		get->denied = NULL;
+	}
 	return lookup;
 }

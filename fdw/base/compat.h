@@ -904,6 +904,12 @@ compat_disable_pruning_in_rechecks(EState *estate)
 #endif
 }
 
+#if PG_VERSION_NUM >= 180000
+#define compat_index_beginscan(table, index, snapshot, nkeys)	index_beginscan(table, index, snapshot, NULL, nkeys, 0)
+#else
+#define compat_index_beginscan(table, index, snapshot, nkeys)	index_beginscan(table, index, snapshot, nkeys, 0)
+#endif
+
 #include "compat_ddl.h"
 
 /*

@@ -111,6 +111,10 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChan
 	part->apply = htable_apply_begin(commit->context, htable_pending_server_oid(pending), writer->userid,
 									 htable_pending_table_name(pending), writer->durability, &commit_policy);
 	part->apply->indexes = htable_indexes_begin_commit(part->apply->connection, pending);
+	part->apply->image_owners = htable_image_owners(htable_pending_server_oid(pending), part->apply->table_name);
+	/* Images need their writers in order, which conditions do not ensure. */
+	if (part->apply->image_owners != NIL && htable_pending_total_rows() > HTABLE_COMMIT_MAX_ROW_LOCKS)
+		htable_lock_whole_table_at_commit(pending);
 	if (writer->is_exclusive && (commit->parts == NIL || ((CommitPart *) llast(commit->parts))->pending != pending))
 		fall_back_to_conditions_if_unsafe(part);
 	commit->parts = lappend(commit->parts, part);
@@ -561,9 +565,11 @@ check_conditions_of_batch(Commit *commit)
 		/* A lookup replays the unsent COMMITs of its rows, but a single row may skip its lookup. */
 		if (list_length(part->rows) == 1)
 			htable_redo_before_write(part->apply->table_name, ((HtableRowChange *) linitial(part->rows))->key);
+		htable_apply_begin_images(part->apply, part->writes);
 		htable_apply_check_conditions(part->apply, part->rows);
 		if (part->apply->indexes != NULL)
 			send_entries_of_batch(part);
+		htable_apply_end_images(part->apply, part->writes);
 		if (commit->uses_redo)
 		{
 			probes = htable_add_probes_of_kinds(probes, part->apply,
@@ -812,7 +818,9 @@ htable_commit_write_to_hbase(HtableCommit *commit)
 	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_item_count());
 	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
 	htable_indexes_remove_obsolete();
-	htable_rowlock_end_reservation(commit);
+	/* No snapshot may see the next writer of a row without this one. */
+	if (!htable_transaction_keeps_images())
+		htable_rowlock_end_reservation(commit);
 	MemoryContextSwitchTo(caller);
 	end_commit(commit);
 }

@@ -383,8 +383,12 @@ send_entry(void)
 	rc_error	why = {.message = "no synchronous standby has confirmed the commit"};
 	int			first_failed = -1;
 
-	/* A busy listener can get a notification at once.  Its queries wait for the rows, as after a local change. */
-	running.slot->has_local_changes = release_notify_lock() || running.has_local_changes;
+	/*
+	 * A busy listener can get a notification at once.  Its queries wait for the rows, as after a local change.  So do
+	 * those whose snapshot sees this transaction, and therefore ignores its images.
+	 */
+	running.slot->has_local_changes = release_notify_lock() || running.has_local_changes ||
+		htable_transaction_keeps_images();
 	if (!htable_commit_record_is_durable())
 	{
 		abandon(0, why.message, false);

@@ -377,6 +377,15 @@ begin_aggregate_pushdown(AggregateScanState *compute)
 	return true;
 }
 
+/* Has a row of the ranges changed since the snapshot?  Only the answer after the endpoint's calls is final. */
+static bool
+snapshot_needs_images(const AggregateScanState *compute)
+{
+	return compute->read.time_to == PG_INT64_MAX &&
+		htable_first_key_with_image(compute->desc, HTABLE_IMAGES_BY_KEY, compute->read.ranges,
+									compute->read.nranges).len > 0;
+}
+
 static bool
 compute_all_aggregates_in_hbase(ForeignScanState *node, AggregateScanState *compute, TupleTableSlot *slot)
 {
@@ -385,7 +394,7 @@ compute_all_aggregates_in_hbase(ForeignScanState *node, AggregateScanState *comp
 	int			i = 0;
 	ListCell   *lc;
 
-	if (!begin_aggregate_pushdown(compute))
+	if (!begin_aggregate_pushdown(compute) || snapshot_needs_images(compute))
 		return false;
 	foreach(lc, matched)
 	{
@@ -397,7 +406,7 @@ compute_all_aggregates_in_hbase(ForeignScanState *node, AggregateScanState *comp
 			return false;
 		i++;
 	}
-	return hbase_confirms_all_decodable(compute, matched);
+	return hbase_confirms_all_decodable(compute, matched) && !snapshot_needs_images(compute);
 }
 
 /* ---- the foreign scan ---- */

@@ -169,6 +169,12 @@ htable_rowstore_begin_read(HtableRowStore *store, struct HtableSource *reader, u
 }
 
 void
+htable_rowstore_backdate_read(HtableRowStore *store, uint64 read_at)
+{
+	store->read_at = Min(store->read_at, read_at);
+}
+
+void
 htable_rowstore_begin(HtableRowStore *store, rc_bytes key)
 {
 	RecordHead	head = {.read_at = store->read_at,.key_len = (uint32) key.len};

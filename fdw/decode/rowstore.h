@@ -48,6 +48,9 @@ extern void htable_rowstore_reuse(HtableRowStore *store);
 /* Sets the fields `reader` and `read_at` of the rows that are stored from now on. */
 extern void htable_rowstore_begin_read(HtableRowStore *store, struct HtableSource *reader, uint64 read_at);
 
+/* Lowers `read_at` until the next htable_rowstore_begin_read, since a row is older than its read. */
+extern void htable_rowstore_backdate_read(HtableRowStore *store, uint64 read_at);
+
 /*
  * To store a row, call begin, add for each cell, and finish, which returns the row's ctid.  A value whose data is NULL
  * is not stored.

@@ -109,7 +109,12 @@ htable_indexes_add_change(HtableIndexSet *set, rc_bytes key, const rc_row *store
 		if (rc_bytes_equal(old.key, new.key) && !xact.distrusts_stored_entries)
 			continue;
 		if (old.key.len > 0 && !rc_bytes_equal(old.key, new.key))
+		{
 			htable_entry_enqueue(set, &each->obsolete, old.key, newest);
+			if (set->image_writer != NULL)
+				htable_store_entry_image(set->image_writer, set->table->relid, each->index->entries->table_name,
+										 old.key, key);
+		}
 		if (new.key.len > 0)
 			htable_entry_put(set, each, new.key, Max(now, Min(newest, now + MAX_CLOCK_STEP_MS) + 1));
 		if (checks)

@@ -43,6 +43,7 @@ typedef struct HtableIndexSet
 	bool		skips_same_values;	/* At COMMIT: a row whose indexed values stay has its entries already. */
 	bool		table_is_checked;	/* The statement has checked the TTLs and permissions of the HBase table. */
 	int			removals;		/* Number of obsolete entries in the last round, or HTABLE_REMOVALS_FAILED. */
+	HtableImageWriter *image_writer;	/* At COMMIT: keeps the removed entries for old snapshots; may be NULL. */
 	keymap_hash *late_changes;	/* The rc_netrows of an incomplete commit by row key, while it is being finished. */
 	int			n;
 	HtableMaintainedIndex indexes[FLEXIBLE_ARRAY_MEMBER];

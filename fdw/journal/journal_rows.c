@@ -362,6 +362,7 @@ write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 	ListCell   *lc;
 
 	warn_if_commit_is_old(apply->table_name, missing);
+	htable_store_images_of_late_rows(apply, missing);
 	foreach(lc, missing)
 	{
 		HtableJournalRow *row = lfirst(lc);
@@ -421,6 +422,9 @@ look_up_or_write_table_rows(void *arg)
 		{
 			LockRelationOid(item->relation, RowExclusiveLock);
 			htable_refuse_if_indexes_in_doubt(item->server, table_name);
+			/* An entry that finishes itself has committed before any snapshot, and so must leave no images. */
+			htable_images_before_write(connection, mapping, HTABLE_WRITE_TRANSACTION);
+			apply->image_owners = htable_image_owners(mapping->serverid, table_name);
 		}
 		if (visit->kept->entry.finishes_itself)
 		{

@@ -154,6 +154,9 @@ htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *
 
 	if (htable_dump_is_being_restored() || !htable_statement_sets_any_option(stmt))
 		return;
+	/* Other declarations may become valid by a later statement, but a table with this option is in use. */
+	if (htable_option_is_on(htable_option_given(GetForeignTable(RelationGetRelid(migration->rel))->options, "mvcc")))
+		(void) htable_mapping_read(RelationGetRelid(migration->rel));
 	mapping = htable_mapping_or_null_if_invalid(RelationGetRelid(migration->rel));
 	if (mapping == NULL)
 	{

@@ -141,6 +141,12 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 						"indexes", move->relname),
 				 errhint("If only this PostgreSQL server writes the HBase table, run: "
 						 "ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
+	if (move->packs && !mapping->has_mvcc && htable_migrate_notices_enabled())
+		ereport(NOTICE,
+				(errmsg("queries of table \"%s\" now see the changes that others commit while they run", move->relname),
+				 errdetail("Without the option \"mvcc\", REPEATABLE READ can also lose updates."),
+				 errhint("To keep PostgreSQL's snapshots, run: ALTER FOREIGN TABLE %s OPTIONS (mvcc 'on');",
+						 move->qualified)));
 	if (move->packs)
 		report_columns_with_own_cells(move, mapping);
 	for (int i = 0; i < mapping->nkeys; i++)

@@ -381,6 +381,9 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "write_mode", HTABLE_OPTION_CHOICE, "through", INHERITED(write_mode),
 		"When changes are written. With transaction, COMMIT writes them and ROLLBACK discards them. With through, each statement writes them permanently. With bulk, COMMIT loads the rows of INSERT and COPY as HFiles.",
 	.choices = write_mode_choices},
+	{ForeignServerRelationId, "mvcc", HTABLE_OPTION_BOOLEAN, "off", INHERITED(mvcc),
+		"Makes queries of packed, exclusive tables see their snapshot, and REPEATABLE READ detect lost updates. "
+	"SERIALIZABLE takes no predicate locks on them."},
 	{ForeignServerRelationId, "bulk_storage", HTABLE_OPTION_STRING, NULL, IN_SERVER(bulk_storage),
 		"For write_mode bulk, the foreign server in whose storage HFiles are staged. Requires the role pg_write_server_files.",
 	.check = htable_check_bulk_storage, .writes_files = true},
@@ -928,4 +931,12 @@ htable_option_resolve(Oid context, List *given, void *result)
 		else if (option->default_value != NULL && option->context == context)
 			store_default(option, &defaults[i], field);
 	}
+}
+
+bool
+htable_option_is_on(const DefElem *option)
+{
+	bool		is_on;
+
+	return option != NULL && parse_bool(strVal(option->arg), &is_on) && is_on;
 }

@@ -301,6 +301,7 @@ typedef struct HtableTableOptions
 	HtableInsertMode insert_mode;
 	HtableUniqueCheck unique_check;
 	bool		exclusive;
+	bool		mvcc;			/* As requested; HtableMapping.has_mvcc tells whether it applies. */
 	rc_durability durability;
 	int			batch_size;		/* Number of rows; 0 if the option is not given. */
 	const HtableCapabilities *can;	/* Capabilities of the source of rows that the options select. */
@@ -658,5 +659,11 @@ extern const char *htable_check_family(const char *value, const char **must);
 
 /* Returns the option with this name from a list of DefElems, or NULL. */
 extern DefElem *htable_option_given(List *given, const char *name);
+
+/* Is a Boolean option given, and on? */
+extern bool htable_option_is_on(const DefElem *option);
+
+/* Is the option "mvcc" on for a foreign table, or for its server?  The table need not be locked or packed. */
+extern bool htable_mvcc_is_requested(Oid relid);
 
 #endif							/* HTABLE_OPTION_H */

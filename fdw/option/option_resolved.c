@@ -256,6 +256,16 @@ htable_table_options(Oid relid)
 	return options;
 }
 
+bool
+htable_mvcc_is_requested(Oid relid)
+{
+	const ForeignTable *table = GetForeignTable(relid);
+	const DefElem *option = htable_option_given(table->options, "mvcc");
+
+	return htable_option_is_on(option != NULL ? option :
+							   htable_option_given(GetForeignServer(table->serverid)->options, "mvcc"));
+}
+
 /* Returns the options of a column, with the `column ':key'` that the table's option `key` implies. */
 static List *
 column_options_with_implied_key(Oid relid, AttrNumber attnum, const char *key)

@@ -46,7 +46,7 @@ lock_shared_scan_counters(void)
 	static SharedScanCounters *table = NULL;
 
 	if (table == NULL &&
-		(table = compat_shared_segment("htable_fdw_counters", sizeof(SharedScanCounters),
+		(table = compat_shared_segment("htable_fdw_counters_2", sizeof(SharedScanCounters),
 									   init_shared_scan_counters)) != NULL)
 		compat_lwlock_attach(&table->lock, "htable_fdw");
 	if (table != NULL)
@@ -81,6 +81,7 @@ add_counters(HtableCounters *sum, const HtableCounters *more)
 	htable_stats_add(&sum->stats, &more->stats);
 	sum->spooled_rows += more->spooled_rows;
 	sum->probes += more->probes;
+	sum->images += more->images;
 }
 
 static void

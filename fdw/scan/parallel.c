@@ -100,19 +100,32 @@ key_at(const HtableParallel *parallel, Size offset, uint32 len)
 	return (rc_bytes) {(const uint8_t *) parallel->pieces + offset, len};
 }
 
+static int
+count_own_pieces(void *feed)
+{
+	return (int) ((HtableParallel *) feed)->nmine;
+}
+
+static rc_range
+own_piece(void *feed, int i)
+{
+	const HtableParallel *parallel = feed;
+	const SharedPiece *piece = &parallel->pieces[parallel->mine[i]];
+
+	return (rc_range) {
+		key_at(parallel, piece->lower, piece->lower_len), key_at(parallel, piece->upper, piece->upper_len),
+		piece->lower_inclusive, piece->has_upper && piece->upper_inclusive
+	};
+}
+
 static bool
 next_piece(void *ctx, rc_range *range)
 {
 	HtableParallel *parallel = ctx;
-	const SharedPiece *piece;
 
 	if (parallel->given == parallel->nmine && !claim(parallel))
 		return false;
-	piece = &parallel->pieces[parallel->mine[parallel->given++]];
-	range->start = key_at(parallel, piece->lower, piece->lower_len);
-	range->start_inclusive = piece->lower_inclusive;
-	range->stop = key_at(parallel, piece->upper, piece->upper_len);
-	range->stop_inclusive = piece->has_upper && piece->upper_inclusive;
+	*range = own_piece(parallel, (int) parallel->given++);
 	return true;
 }
 
@@ -146,7 +159,8 @@ join_pieces(HtableScan *scan, HtableShared *shared, SharedPiece *pieces)
 													  sizeof(HtableParallel) + sizeof(uint32) * (Size) shared->npieces);
 
 	*parallel = (HtableParallel) {
-		.feed = {next_piece, rewind_pieces, shared->processes, shared->npieces / (shared->processes * PIECES_PER_PROCESS) + 1,
+		.feed = {next_piece, rewind_pieces, count_own_pieces, own_piece, shared->processes,
+		shared->npieces / (shared->processes * PIECES_PER_PROCESS) + 1,
 			shared->nranges, shared->found_by_time},
 		.shared = shared,
 		.pieces = pieces,

@@ -46,6 +46,8 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 	HtableSource *top = htable_stage_create(&htable_source_methods(desc->mapping)->scan, desc, NULL);
 
 	/* The stages added next receive a request whose HBase read specification (rc_read) has been built. */
+	if (desc->images != NULL)
+		top = htable_stage_create(&htable_undo_stage, desc, top);
 	if ((desc->used.n > 0 || (runs && htable_scan_may_name_columns(desc))) && !may_find_keys_before_reading_rows(desc))
 		top = htable_stage_create(&htable_used_families_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL)

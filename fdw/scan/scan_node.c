@@ -118,6 +118,7 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 		htable_loads_refuse(mapping->serverid, mapping->table_name, "read");
 		desc->pending = htable_pending_find(mapping->serverid, mapping->table_name);
 		desc->command = estate->es_snapshot->curcid;
+		desc->images = htable_images_for_scan(mapping, estate->es_snapshot);
 	}
 	if (unlikely(desc->pending != NULL))
 		attnos = with_pushed_columns(plan, mapping->natts, attnos);

@@ -237,6 +237,22 @@ htable_exclusive_tables(void)
 	return indexed.exclusive;
 }
 
+List *
+htable_other_exclusive_tables(Oid relid, const char *table_name)
+{
+	List	   *others = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_exclusive_tables())
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (table->relid != relid && strcmp(table->table_name, table_name) == 0)
+			others = list_append_unique_oid(others, table->relid);
+	}
+	return others;
+}
+
 const List *
 htable_marked_tables(void)
 {

@@ -192,6 +192,22 @@ htable_fetch_ranges(const HtableRangeSet *set)
 	return ranges;
 }
 
+bool
+htable_key_is_below_stop(const rc_range *range, rc_bytes key)
+{
+	int			cmp = range->stop.len == 0 ? -1 : htable_bytes_compare(key, range->stop);
+
+	return cmp < 0 || (cmp == 0 && range->stop_inclusive);
+}
+
+bool
+htable_key_is_above_start(const rc_range *range, rc_bytes key)
+{
+	int			cmp = htable_bytes_compare(key, range->start);
+
+	return cmp > 0 || (cmp == 0 && range->start_inclusive);
+}
+
 rc_bytes
 htable_fetch_key_filter(HtableConnection *connection)
 {

@@ -261,15 +261,31 @@ collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search, HtableIndex 
 	return fall_back_or_raise_index_error(desc, index, &err);
 }
 
-/* Adds the rows that the transaction may have given an entry in the part of the ranges that has been read. */
+/*
+ * Adds the rows that the transaction may have given an entry, or that have lost theirs since the snapshot, in the part
+ * of the ranges that has been read.
+ */
 static bool
-add_uncommitted_row_keys(IndexSearch *search, const HtableIndex *index, const HtableRangeSet *ranges)
+add_row_keys_without_entries(const HtableScanDesc *desc, IndexSearch *search, const HtableIndex *index,
+							 const HtableRangeSet *ranges)
 {
 	if (search->last_entry.len > 0 && search->batch == NULL)
 		return true;
 	if (search->last_entry.len > 0)
 		ranges = htable_ranges_intersect(ranges, htable_ranges_compare(search->batch->reversed ? HTABLE_GE : HTABLE_LE,
 																	   search->last_entry));
+	if (desc->images != NULL && htable_images_may_exist(desc->images))
+	{
+		HtableImageSet removed = htable_image_set(desc->mapping->relid, index->entries->table_name,
+												  HTABLE_IMAGES_BY_KEY, desc->images->snapshot);
+		const rc_range *read = htable_fetch_ranges(ranges);
+
+		for (int i = 0; i < ranges->nranges; i++)
+		{
+			if (!htable_visit_removed_entries(&removed, read[i], add_candidate_row_key, search))
+				return false;
+		}
+	}
 	return htable_uncommitted_entries_visit(index, ranges, add_candidate_row_key, search) &&
 		htable_uncommitted_entries_visit(index, NULL, add_candidate_row_key, search);
 }
@@ -283,6 +299,9 @@ why_index_is_unusable(IndexStage *stage, HtableIndex *index)
 
 	if (index != NULL && index->is_lost)
 		return stage->not_used_reason;
+	if (index != NULL && desc->images != NULL &&
+		(index->definition == NULL || htable_indexes_may_be_too_new(desc->mapping->relid, desc->images)))
+		return stop_using_index(index, "The index may lack rows of the snapshot.", false);
 	obstacle = index == NULL ? "The index has changed." :
 		htable_why_index_is_unreadable(desc->connection, desc->mapping, index);
 	return obstacle != NULL ? stop_using_index(index, obstacle, true) : NULL;
@@ -310,7 +329,7 @@ read_entries(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 	htable_fetch_open(&stage->fetch, &read);
 	obstacle = collect_row_keys_of_entries(stage, search, index);
 	htable_fetch_close(&stage->fetch, false);
-	if (obstacle == NULL && index->definition != NULL && !add_uncommitted_row_keys(search, index, ranges))
+	if (obstacle == NULL && index->definition != NULL && !add_row_keys_without_entries(desc, search, index, ranges))
 		obstacle = too_many_keys;
 	/* Check the index again, since a rebuild may have emptied it while it was being read. */
 	if (obstacle == NULL)

@@ -44,6 +44,7 @@ typedef struct UncommittedOverlay
 	bool		any_order;
 	bool		reversed;
 	bool		is_bypassed;	/* Reads with as_of and raw reads show no uncommitted changes. */
+	bool		shows_snapshot; /* Others may have changed a row that is only locked, as by FOR KEY SHARE. */
 	int64		time_from;		/* Lower bound on cell timestamps, for the shapes versions and cells. */
 	const rc_net_families *used;	/* The families from which changed rows are read first, or NULL. */
 
@@ -76,22 +77,6 @@ static bool
 range_is_single_key(const rc_range *range)
 {
 	return range->start_inclusive && range->stop_inclusive && rc_bytes_equal(range->start, range->stop);
-}
-
-static bool
-key_is_below_range_stop(const rc_range *range, rc_bytes key)
-{
-	int			cmp = range->stop.len == 0 ? -1 : htable_bytes_compare(key, range->stop);
-
-	return cmp < 0 || (cmp == 0 && range->stop_inclusive);
-}
-
-static bool
-key_is_above_range_start(const rc_range *range, rc_bytes key)
-{
-	int			cmp = htable_bytes_compare(key, range->start);
-
-	return cmp > 0 || (cmp == 0 && range->start_inclusive);
 }
 
 static rc_bytes
@@ -140,8 +125,8 @@ collect_changed_salted_keys(UncommittedOverlay *overlay)
 			int			low = HTABLE_COUNT_BELOW(overlay->ranges, overlay->nranges, rc_range, start, key, true);
 
 			/* ranges[low - 1] is the last range that begins at or before the key. */
-			if (low > 0 && key_is_above_range_start(&overlay->ranges[low - 1], key) &&
-				key_is_below_range_stop(&overlay->ranges[low - 1], key))
+			if (low > 0 && htable_key_is_above_start(&overlay->ranges[low - 1], key) &&
+				htable_key_is_below_stop(&overlay->ranges[low - 1], key))
 				overlay->keys[overlay->nkeys++] = seen[i].key;
 		}
 		from = seen[n - 1].key;
@@ -188,6 +173,7 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 
 	overlay->is_bypassed = read->time_to != PG_INT64_MAX || read->raw;
 	overlay->time_from = read->time_from;
+	overlay->shows_snapshot = source->desc->images != NULL && !request->wants_current_rows;
 	if (overlay->is_bypassed)
 		return htable_source_open(source->input, request);
 	MemoryContextReset(overlay->context);
@@ -273,7 +259,7 @@ gather_changes_ascending(UncommittedOverlay *overlay, const rc_range *range, Cha
 	int			kept = 0;
 	MemoryContext caller;
 
-	while (kept < n && key_is_below_range_stop(range, seen[kept].key))
+	while (kept < n && htable_key_is_below_stop(range, seen[kept].key))
 		kept++;
 	gathered->n += kept;
 	if (kept < most)
@@ -310,7 +296,7 @@ gather_changes_descending(UncommittedOverlay *overlay, const rc_range *range, Ch
 
 		int			kept = 0;
 
-		while (kept < n && key_is_below_range_stop(range, seen[kept].key) &&
+		while (kept < n && htable_key_is_below_stop(range, seen[kept].key) &&
 			   (overlay->to.len == 0 || htable_bytes_compare(seen[kept].key, overlay->to) < 0))
 			kept++;
 		gathered->n += kept;
@@ -387,6 +373,11 @@ read_changed_rows_batch(UncommittedOverlay *overlay)
 	}
 	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, overlay->used, NIL, keys, nets,
 												   overlay->nbatch, overlay->time_from, &desc->counters.stats);
+	for (int i = 0; overlay->shows_snapshot && i < overlay->nbatch; i++)
+	{
+		if (!rc_netrow_has_writes(nets[i]))
+			htable_replace_row_by_image(desc, &overlay->batch[i]);
+	}
 	overlay->next = 0;
 	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_CHANGED_ROWS_PER_BATCH);
 	MemoryContextSwitchTo(caller);

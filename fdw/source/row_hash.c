@@ -27,18 +27,6 @@ typedef struct StoredRowHeader
 	uint32		ncells;
 } StoredRowHeader;
 
-/* Header of a cell in a record, followed by the family, qualifier and value. */
-typedef struct StoredCellHeader
-{
-	uint64		timestamp;
-	uint32		value_len;
-	uint32		qualifier_len;
-	uint8		family_len;
-	uint8		type;
-} StoredCellHeader;
-
-#define CELL_HEADER_BYTES	(offsetof(StoredCellHeader, type) + sizeof(uint8))
-
 /* Position of the next stored row with a given hash value, in the sorted temporary file. */
 typedef struct HashMatchCursor
 {
@@ -105,26 +93,13 @@ htable_row_hash_start_lookup(HtableRowHash *index, uint32 hash)
 static void
 load_row_at_cursor(HtableRowHash *index, const HashMatchCursor *cursor)
 {
-	const uint8_t *at = (const uint8_t *) index->record.data;
+	rc_bytes	key = htable_bytes_view(index->record.data, cursor->head.key_len);
+	rc_bytes	cells = {key.data + key.len, cursor->head.len - sizeof(StoredRowHeader) - key.len};
 
-	htable_temp_read(index->log, cursor->offset + sizeof(StoredRowHeader), index->record.data,
-					 cursor->head.len - sizeof(StoredRowHeader));
-	index->row = (rc_row) {{at, cursor->head.key_len}, index->cells, cursor->head.ncells};
-	at += cursor->head.key_len;
+	htable_temp_read(index->log, cursor->offset + sizeof(StoredRowHeader), index->record.data, key.len + cells.len);
+	index->row = (rc_row) {key, index->cells, cursor->head.ncells};
 	for (size_t i = 0; i < index->row.ncells; i++)
-	{
-		rc_cell    *cell = &index->cells[i];
-		StoredCellHeader head;
-
-		memcpy(&head, at, CELL_HEADER_BYTES);
-		cell->row = index->row.key;
-		cell->family = (rc_bytes) {at + CELL_HEADER_BYTES, head.family_len};
-		cell->qualifier = (rc_bytes) {cell->family.data + head.family_len, head.qualifier_len};
-		cell->value = (rc_bytes) {cell->qualifier.data + head.qualifier_len, head.value_len};
-		cell->timestamp = head.timestamp;
-		cell->type = head.type;
-		at = cell->value.data + head.value_len;
-	}
+		(void) htable_take_cell(&cells, key, &index->cells[i]);
 }
 
 const rc_row *
@@ -156,13 +131,6 @@ htable_row_hash_make(void)
 	return index;
 }
 
-static void
-append_bytes(StringInfo record, const void *data, size_t len)
-{
-	if (len > 0)
-		appendBinaryStringInfoNT(record, data, (int) len);
-}
-
 uint64
 htable_row_hash_add_row(HtableRowHash *index, uint32 hash, const rc_row *row)
 {
@@ -173,19 +141,8 @@ htable_row_hash_add_row(HtableRowHash *index, uint32 hash, const rc_row *row)
 	Assert(index->sort != NULL);
 	resetStringInfo(record);
 	appendStringInfoSpaces(record, VARHDRSZ + sizeof(head));
-	append_bytes(record, row->key.data, row->key.len);
-	for (size_t i = 0; i < row->ncells; i++)
-	{
-		const rc_cell *cell = &row->cells[i];
-		StoredCellHeader cell_head = {
-			cell->timestamp, cell->value.len, cell->qualifier.len, cell->family.len, cell->type
-		};
-
-		append_bytes(record, &cell_head, CELL_HEADER_BYTES);
-		append_bytes(record, cell->family.data, cell->family.len);
-		append_bytes(record, cell->qualifier.data, cell->qualifier.len);
-		append_bytes(record, cell->value.data, cell->value.len);
-	}
+	htable_append_bytes(record, row->key);
+	htable_append_cells(record, row);
 	head.len = record->len - VARHDRSZ;
 	memcpy(head.number, &number, sizeof(number));
 	SET_VARSIZE(record->data, record->len);

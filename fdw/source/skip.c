@@ -50,6 +50,20 @@ typedef struct SkipScanRangeSearch
 
 /* ---- probes ---- */
 
+/* Returns a key before `key` whose row may have been deleted since the snapshot, or else `key`, which may be empty. */
+static HtableBytes
+first_key_with_images(const HtableScanDesc *desc, const HtableRangeSet *set, HtableBytes key)
+{
+	HtableBytes earlier;
+
+	if (key.len > 0)
+		set = htable_ranges_intersect(set, htable_ranges_compare(HTABLE_LT, key));
+	earlier = htable_first_key_with_image(desc, desc->mapping->options->salt_buckets > 0 ?
+										  HTABLE_IMAGES_BY_UNSALTED_KEY : HTABLE_IMAGES_BY_KEY,
+										  htable_fetch_ranges(set), set->nranges);
+	return earlier.len > 0 ? earlier : key;
+}
+
 /* Returns the first row key in the ranges without its salt, or an empty key if there is no row. */
 static HtableBytes
 read_first_key_in_ranges(SkipScanRangeSearch *search, const HtableRangeSet *set)
@@ -87,7 +101,7 @@ read_first_key_in_ranges(SkipScanRangeSearch *search, const HtableRangeSet *set)
 		htable_fetch_close(&fetch, false);
 	}
 	PG_END_TRY();
-	return key;
+	return desc->images != NULL && !search->gave_up ? first_key_with_images(desc, set, key) : key;
 }
 
 static uint32

@@ -26,6 +26,12 @@ htable_stage_create(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSour
 	return source;
 }
 
+HtableSource *
+htable_stages_create_like(const HtableSource *top)
+{
+	return top != NULL ? htable_stage_create(top->ops, top->desc, htable_stages_create_like(top->input)) : NULL;
+}
+
 bool
 htable_source_open(HtableSource *source, HtableRequest *request)
 {

@@ -63,7 +63,7 @@ two_step_stage_begin(HtableSource *source)
 	EState	   *estate = desc->node->ss.ps.state;
 	List	   *prefilter = htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER);
 
-	step->row_source = htable_stage_create(source->input->ops, desc, NULL);
+	step->row_source = htable_stages_create_like(source->input);
 	if (prefilter == NIL)
 		return;
 	step->decoder = htable_decoder_make(desc->mapping, lsecond(prefilter),
@@ -118,6 +118,8 @@ two_step_stage_open(HtableSource *source, HtableRequest *request)
 	if (!step->finds_keys_first)
 		return htable_source_open(source->input, request);
 	*whole = request->read;
+	step->whole.test = request->test;
+	step->whole.wants_current_rows = request->wants_current_rows;
 	whole->time_from = 0;
 	whole->more_ranges = NULL;
 	/* With salt buckets and in hbase:meta, keys are not found in the order of their bytes, so they are only a list. */

@@ -34,6 +34,7 @@ typedef struct UsedFamiliesStage
 	bool		is_key_list;	/* The read is a list of keys without a filter on cells. */
 	bool		is_active;		/* If false, the input reads all that was requested. */
 	rc_read		all;			/* The read as it was requested. */
+	bool		wants_current_rows;
 	size_t		next_key;
 	uint64		rows_returned;
 	const rc_row *used_row;		/* The input's next row, if it has been fetched. */
@@ -123,7 +124,7 @@ used_families_stage_begin(HtableSource *source)
 	UsedFamiliesStage *stage = (UsedFamiliesStage *) source;
 
 	stage->may_name_columns = htable_scan_may_name_columns(source->desc);
-	stage->all_source = htable_stage_create(source->input->ops, source->desc, NULL);
+	stage->all_source = htable_stages_create_like(source->input);
 	stage->window_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw rows of used families",
 												  ALLOCSET_DEFAULT_SIZES);
 }
@@ -144,6 +145,7 @@ used_families_stage_open(HtableSource *source, HtableRequest *request)
 		(names_columns || (desc->used.n > 0 && read->nranges >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES &&
 						   read->ncolumns > desc->used.n && read->columns[0].any_qualifier));
 	stage->all = *read;
+	stage->wants_current_rows = request->wants_current_rows;
 	stage->next_key = stage->window_end = stage->rows_returned = 0;
 	if (!stage->is_active)
 		return htable_source_open(source->input, request);
@@ -202,7 +204,7 @@ open_window(UsedFamiliesStage *stage)
 {
 	size_t		most = stage->all.whole && stage->all.limit == 0 ? MAX_WINDOW_KEYS :
 		Min(FIRST_WINDOW_KEYS + stage->next_key, MAX_WINDOW_KEYS);
-	HtableRequest second = {.read = stage->all};
+	HtableRequest second = {.read = stage->all,.wants_current_rows = stage->wants_current_rows};
 	uint64		rows = stage->rows_returned;
 	MemoryContext caller;
 	rc_range   *missing;

@@ -139,6 +139,35 @@ add_dropped_cells(HtableMapping *mapping)
 	}
 }
 
+/* Lists the tables whose rows are described by their images.  Returns NULL for these, and otherwise the reason. */
+static const char *
+why_mvcc_does_not_apply(const HtableMapping *mapping)
+{
+	const HtableTableOptions *options = mapping->options;
+
+	if (!mapping->is_packed && options->element_widths == NULL)
+		return "The table is not packed.";
+	if (!options->exclusive)
+		return "The option \"exclusive\" is off.";
+	if (options->shape != HTABLE_SHAPE_ROW || options->raw || !options->can->has_servers)
+		return "The table does not show the rows of a live HBase table in shape \"row\".";
+	return options->row_ttl > 0 || mapping->ttl != NULL ? "Its rows expire." : NULL;
+}
+
+/* A server's option skips the tables that cannot have it.  Nobody reads a concurrent move's copy in an old snapshot. */
+static void
+decide_on_mvcc(HtableMapping *mapping)
+{
+	const char *obstacle = why_mvcc_does_not_apply(mapping);
+
+	if (obstacle != NULL && htable_option_given(GetForeignTable(mapping->relid)->options, "mvcc") != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("foreign table \"%s\" cannot have the option \"mvcc\"", mapping->relname),
+				 errdetail_internal("%s", obstacle)));
+	mapping->has_mvcc = obstacle == NULL && !htable_is_copy_of_move(mapping->relid);
+}
+
 void
 htable_complete_packed_cells(HtableMapping *mapping)
 {
@@ -169,6 +198,8 @@ htable_complete_packed_cells(HtableMapping *mapping)
 	if (mapping->options->local_definition != NULL && mapping->options->element_widths != NULL &&
 		mapping->options->exclusive)
 		add_dropped_cells(mapping);
+	if (mapping->options->mvcc)
+		decide_on_mvcc(mapping);
 }
 
 const Bitmapset *

@@ -10,7 +10,6 @@
 #include "table.h"
 
 #include "catalog/partition.h"
-#include "catalog/pg_namespace.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/rls.h"
@@ -25,12 +24,6 @@ htable_added_parent(Oid relid)
 }
 
 Oid			htable_copy_of_current_move = InvalidOid;
-
-bool
-htable_is_copy_of_move(Oid relid)
-{
-	return get_rel_namespace(relid) == PG_CATALOG_NAMESPACE && get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE;
-}
 
 /* The copy has the rows of a table, but neither its row security nor, after a change, its owner. */
 void

@@ -10,7 +10,9 @@
 
 #include "fdw/codec/codec.h"
 
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_trigger.h"
+#include "utils/lsyscache.h"
 
 /* ---- mapping.c: what a foreign table declares ---- */
 
@@ -118,6 +120,7 @@ typedef struct HtableMapping
 	rc_bytes   *families;		/* Declared families, sorted and unique; if there are none, all are read. */
 	int			nfamilies;
 	bool		has_missing;	/* A column has the option `missing`. */
+	bool		has_mvcc;		/* The option "mvcc" is on, and applies to the table. */
 	bool		is_packed;		/* A column is an element in another encoding than Phoenix's. */
 	List	   *dropped_elements;	/* HtableColumns with the positions of the marker's undeclared elements. */
 	List	   *dropped_cells;	/* The rc_columns of a moved, packed table's dropped columns with own cells. */
@@ -277,7 +280,7 @@ htable_column_shows_cell(const HtableColumn *column, rc_bytes family, rc_bytes q
 /* ---- packed_cell.c: cells that hold several columns ---- */
 
 /*
- * Sets packed_with, is_packed, dropped_elements and dropped_cells.  Raises 22023 if the options "position" contradict
+ * Sets packed_with, is_packed, has_mvcc and the dropped columns.  Raises 22023 if the options "position" contradict
  * the columns' widths.
  */
 extern void htable_complete_packed_cells(HtableMapping *mapping);
@@ -317,7 +320,11 @@ extern bool htable_take_value_of_column(const HtableColumn *column, rc_bytes *va
 extern Oid	htable_added_parent(Oid relid);
 
 /* Is it the foreign table that a concurrent move fills? */
-extern bool htable_is_copy_of_move(Oid relid);
+static inline bool
+htable_is_copy_of_move(Oid relid)
+{
+	return get_rel_namespace(relid) == PG_CATALOG_NAMESPACE && get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE;
+}
 
 /* Raises 42501 if so, unless this transaction is a step of that move, which sets the variable. */
 extern void htable_refuse_copy_of_move(Oid relid);

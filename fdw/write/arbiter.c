@@ -125,6 +125,8 @@ htable_arbiter_find_conflict(HtableModify *modify, TupleTableSlot *slot)
 	if (row == NULL ||
 		(row != &unread && pending != NULL && htable_pending_changed_since(pending, key, modify->command)))
 		row = htable_modify_read(modify, &key, 1);
+	if (modify->insert->skips && (row == &unread || (row->ncells > 0 && arbiter->includes_row_key)))
+		htable_route_refuse_changed_row(modify, key);
 	MemoryContextSwitchTo(caller);
 	if (holder == NULL && row->ncells > 0 && !arbiter->includes_row_key)
 		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);

@@ -122,6 +122,8 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 		return "\"htable_fdw.enable_blind_upsert\" is off.";
 	if (modify->mapping->own_indexes != NIL)
 		return "The table has an index.";
+	if (htable_first_updater_wins(modify->mapping))
+		return "The row may have changed since the snapshot.";
 	if (plan->onConflictWhere != NULL || plan->withCheckOptionLists != NIL)
 		return "DO UPDATE has a WHERE clause, a policy or a check option.";
 	if (!assigns_only_from_excluded(plan) || htable_merge_has_deferred_values(plan))

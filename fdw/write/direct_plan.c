@@ -49,6 +49,8 @@ why_table_bars_direct_update(const HtableMapping *mapping)
 	table_close(rel, NoLock);
 	if (get_rel_relispartition(mapping->relid))
 		return "The table is a partition.";
+	if (mapping->has_mvcc)
+		return "The table has the option \"mvcc\".";
 	if (!independent)
 		return "The table has a check constraint or a generated column.";
 	return mapping->row_ttl > 0 ? "The table has the option \"row_ttl\"." : NULL;

@@ -203,6 +203,8 @@ check_row_key_is_unused(HtableModify *modify, int row_index, HtableRowState *sta
 
 	if (has_ended)
 		state->newest_marker = state->newest;
+	if (state->visible.ncells > 0 && modify->insert->skips)
+		htable_route_refuse_changed_row(modify, modify->insert->rows.rows[row_index].key);
 	if (state->visible.ncells > 0 && !has_ended)
 		htable_insert_conflict(modify, row_index);
 	else if (timestamp >= 0 && timestamp <= state->newest_marker)
@@ -374,6 +376,7 @@ htable_upsert_row(HtableModify *modify, int row_index, const HtableRowState *sta
 		htable_route_lock(modify, row->key, insert->lock_modes);
 		htable_refuse_row_written_twice(modify, row->key);
 	}
+	htable_route_refuse_changed_row(modify, row->key);
 	for (size_t i = 0; !has_cell && i < state->visible.ncells; i++)
 		has_cell = !htable_encoder_removes(insert->encoder, row, &state->visible.cells[i]);
 	if (!has_cell)

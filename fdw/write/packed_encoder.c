@@ -348,20 +348,12 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 void
 htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer, CmdType operation)
 {
-	List	   *others = NIL;
 	ListCell   *lc;
 
 	/* A moved table defines its cell.  Another declaration may still have its dropped columns. */
 	if (operation == CMD_DELETE || (writer->is_packed && writer->options->local_definition != NULL))
 		return;
-	foreach(lc, htable_exclusive_tables())
-	{
-		const HtableIndexedTable *table = lfirst(lc);
-
-		if (table->relid != writer->relid && strcmp(table->table_name, writer->table_name) == 0)
-			others = list_append_unique_oid(others, table->relid);
-	}
-	foreach(lc, others)
+	foreach(lc, htable_other_exclusive_tables(writer->relid, writer->table_name))
 	{
 		if (htable_has_relation(lfirst_oid(lc)) && htable_foreign_table_has_elements(lfirst_oid(lc)) &&
 			htable_compare_cluster(htable_cluster_of(connection, writer->table_name),

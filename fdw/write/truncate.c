@@ -98,6 +98,8 @@ htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 			htable_write_observer->truncated(strVal(lfirst(lc)));
 	}
 	foreach(lc, rels)
+		htable_images_after_truncate(connection, RelationGetRelid((Relation) lfirst(lc)));
+	foreach(lc, rels)
 		truncate_indexes(connection, lfirst(lc));
 	htable_session_release_owned(connection);
 }

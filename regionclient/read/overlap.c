@@ -48,6 +48,7 @@
 typedef struct lane
 {
 	rc_regionscan *scan;
+	uint32_t	number;			/* counts from 1, in the order of the read */
 	rc_retry	retry;
 	rc_region  *borders[2];		/* their keys bound the range; NULL: none */
 	rc_server  *server;			/* where the region was when the lane was cut; NULL: unknown */
@@ -84,6 +85,8 @@ struct rc_overlap
 	bool		is_wide;		/* New lanes begin with full answers. */
 	lane	   *current;		/* whose rows are given out; NULL: none */
 	bool		drifting;
+	uint32_t	lanes_added;
+	uint32_t	stretch;		/* see rc_overlap_stretch */
 	bool		are_small;		/* The last region had no more than a small answer holds. */
 
 	/* tally() finds these, and the lanes at work of each server.  They hold while lanes are advanced. */
@@ -216,6 +219,7 @@ lane_add(rc_overlap *o, const rc_range *range, rc_region *border)
 		l->server = border->server;
 	}
 	RC_ASSERT(o->n < o->most_lanes);
+	l->number = ++o->lanes_added;
 	o->lanes[o->n++] = l;
 	return true;
 }
@@ -506,6 +510,8 @@ find_row(rc_overlap *o, const rc_row **row, rc_error *err)
 		if (remove_ended(o))
 			continue;			/* room for others */
 		o->current = choose(o);
+		if (o->current != NULL && o->drifting)
+			o->stretch = o->current->number;
 		if (o->current != NULL)
 			continue;
 		if (o->n > 0 && !o->lanes[0]->failed)
@@ -538,6 +544,12 @@ rc_overlap_step(rc_overlap *o, bool fresh, const rc_row **row, rc_error *err)
 	if (*row != NULL && o->limit > 0)
 		o->left--;
 	return status;
+}
+
+uint32_t
+rc_overlap_stretch(const rc_overlap *o)
+{
+	return o != NULL ? o->stretch : 0;
 }
 
 /* ----- making and closing ----- */

@@ -24,6 +24,9 @@ extern rc_overlap *rc_overlap_create(const rc_readspec *spec,
  */
 extern rc_status rc_overlap_step(rc_overlap *overlap, bool fresh, const rc_row **row, rc_error *err);
 
+/* Returns 0 while rows come in order, and from then on the number of the last row's lane.  NULL is allowed. */
+extern uint32_t rc_overlap_stretch(const rc_overlap *overlap);
+
 /* Frees the reader without waiting; `cancelled` is as in rc_scanner_close. NULL is allowed. */
 extern void rc_overlap_close(rc_overlap *overlap, bool cancelled);
 

@@ -148,6 +148,12 @@ rc_scanner_watch(rc_scanner *scanner, int *fd, rc_error *err)
 	return rc_client_arm(scanner->client, arrived ? 0 : scanner->wake, err);
 }
 
+uint64_t
+rc_scanner_stretch(const rc_scanner *scanner)
+{
+	return scanner->series != NULL ? rc_series_stretch(scanner->series) : 0;
+}
+
 void
 rc_scanner_get_stats(const rc_scanner *scanner, rc_scanner_stats *stats)
 {

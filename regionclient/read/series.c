@@ -18,6 +18,7 @@ struct rc_series
 	const rc_readspec *spec;
 	rc_scanner_stats *stats;
 	uint64_t	given;			/* rows */
+	uint64_t	unordered;		/* parts that have ended with their rows out of order */
 	size_t		at;				/* ranges begun, in the order of the read */
 	bool		has_more;		/* `more` came from more_ranges and is not begun */
 	bool		no_more;		/* more_ranges has no other */
@@ -31,6 +32,7 @@ struct rc_series
 static void
 part_close(rc_series *series, bool cancelled)
 {
+	series->unordered += rc_overlap_stretch(series->scans) != 0;
 	rc_overlap_close(series->scans, cancelled);
 	rc_getrun_close(series->gets, cancelled);
 	series->scans = NULL;
@@ -185,6 +187,12 @@ rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err)
 			return status;
 		part_close(series, false);
 	}
+}
+
+uint64_t
+rc_series_stretch(const rc_series *series)
+{
+	return series->unordered << 32 | rc_overlap_stretch(series->scans);
 }
 
 rc_series *

@@ -21,6 +21,9 @@ extern rc_series *rc_series_create(const rc_readspec *spec, rc_scanner_stats *st
  */
 extern rc_status rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err);
 
+/* Works as rc_scanner_stretch. */
+extern uint64_t rc_series_stretch(const rc_series *series);
+
 /* Frees the reader without waiting; `cancelled` is as in rc_scanner_close. NULL is allowed. */
 extern void rc_series_close(rc_series *series, bool cancelled);
 

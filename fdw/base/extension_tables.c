@@ -2,7 +2,7 @@
  * extension_tables.c
  *		Opens the tables that belong to the extension, in whichever schema it is.
  */
-#include "session.h"
+#include "base.h"
 
 #include "access/htup_details.h"
 #include "access/table.h"
@@ -42,4 +42,13 @@ Relation
 htable_open_extension_table(const char *name, int ncolumns, LOCKMODE mode)
 {
 	return htable_check_column_count(htable_open_any_extension_table(name, mode), ncolumns);
+}
+
+void
+htable_raise_undo_table_is_missing(void)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("option \"mvcc\" needs version 1.10 of extension \"htable_fdw\""),
+			 errhint("Run ALTER EXTENSION htable_fdw UPDATE.")));
 }

@@ -1,0 +1,474 @@
+/*
+ * undo_stage.c
+ *		The stage that shows a scan its snapshot, by merging before-images into the rows from HBase (undo/undo.h).
+ *
+ * It lies directly above the source, and returns what HBase would have returned for the same read at the time of the
+ * snapshot.  So no other stage needs to know of it, unless it reads from HBase by itself.
+ *
+ * An unordered read returns its rows in several stretches, each of which is in order (rc_scanner_stretch).  Images are
+ * merged into each stretch, and those between the stretches are returned last.
+ *
+ * All keys of this file lack the salt if the read merges the salt buckets, and "before" means in the order of the read.
+ */
+#include "source.h"
+#include "fdw/decode/rowstore.h"
+
+#include "utils/memutils.h"
+
+/* Index entries for one batch of images.  It grows while batches follow each other, and shrinks otherwise. */
+#define MAX_STEPS_PER_BATCH		512
+
+/* Consecutive keys of the read that have been merged. */
+typedef struct Stretch
+{
+	uint64		number;
+	rc_bytes	first;			/* Key of its first row; empty for the stretch at the start of the read. */
+	rc_bytes	last;			/* Empty if nothing has been merged yet. */
+	Size		capacity;		/* Size of the buffer of `last`. */
+} Stretch;
+
+typedef struct UndoStage
+{
+	HtableSource source;
+	MemoryContext run_context;
+	MemoryContext batch_context;
+
+	/* State of the current read. */
+	bool		is_bypassed;
+	HtableRequest request;
+	HtableImageSet images;
+	int			salt_len;
+	List	   *stretches;		/* In the order of their numbers, and thus of their keys. */
+	Stretch    *stretch;
+	int			gap;			/* After the input has ended, the index of `stretch`; -1 before. */
+	const rc_row *stored;		/* The input's next row, if it has been fetched. */
+	uint64		input_limit;	/* The input ends after this many rows; 0 for no limit. */
+	uint64		nreceived;
+	uint64		nreturned;
+
+	/* The images that follow the stretch, as long as htable_images_version is `version`. */
+	bool		has_batch;
+	uint64		version;
+	HtableImageBatch batch;
+	int			next_image;
+	int			steps;
+	rc_row		row;
+} UndoStage;
+
+/* ---- keys and ranges ---- */
+
+static inline rc_bytes
+merged_key(const UndoStage *undo, rc_bytes key)
+{
+	return key.len > 0 ? (rc_bytes) {key.data + undo->salt_len, key.len - undo->salt_len} : key;
+}
+
+static inline int
+compare_in_read_order(const UndoStage *undo, rc_bytes a, rc_bytes b)
+{
+	return undo->request.read.reversed ? htable_bytes_compare(b, a) : htable_bytes_compare(a, b);
+}
+
+/* A parallel process knows only the ranges that it has taken so far. */
+static int
+count_ranges(const UndoStage *undo)
+{
+	return undo->request.feed != NULL ? undo->request.feed->count(undo->request.feed) : (int) undo->request.read.nranges;
+}
+
+static rc_range
+range_of_read(const UndoStage *undo, int i)
+{
+	const rc_read *read = &undo->request.read;
+
+	return undo->request.feed != NULL ? undo->request.feed->get(undo->request.feed, i) :
+		read->ranges[read->reversed ? read->nranges - 1 - i : i];
+}
+
+static rc_range
+merged_range(const UndoStage *undo, int i)
+{
+	rc_range	range = range_of_read(undo, i);
+
+	if (undo->request.read.as_listed)
+		range.start = range.stop = merged_key(undo, range.start);
+	return range;
+}
+
+/* Returns the first range that has the key or later ones; without `inclusive`, only later ones count. */
+static int
+find_range(const UndoStage *undo, rc_bytes key, bool inclusive)
+{
+	int			low = 0;
+
+	for (int high = key.len > 0 ? count_ranges(undo) : 0; low < high;)
+	{
+		int			middle = low + (high - low) / 2;
+		rc_range	range = merged_range(undo, middle);
+
+		range.start_inclusive &= inclusive;
+		range.stop_inclusive &= inclusive;
+		if (undo->request.read.reversed ? htable_key_is_above_start(&range, key) :
+			htable_key_is_below_stop(&range, key))
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low;
+}
+
+static bool
+key_is_read(const UndoStage *undo, rc_bytes key)
+{
+	int			i = find_range(undo, key, true);
+	rc_range	range;
+
+	if (i == count_ranges(undo))
+		return false;
+	range = merged_range(undo, i);
+	return htable_key_is_above_start(&range, key) && htable_key_is_below_stop(&range, key);
+}
+
+/* Makes a range begin at the key, unless it begins later. */
+static void
+cut_range_at(const UndoStage *undo, rc_range *range, rc_bytes key, bool inclusive)
+{
+	if (key.len > 0 && undo->request.read.reversed && htable_key_is_below_stop(range, key))
+		*range = (rc_range) {range->start, key, range->start_inclusive, inclusive};
+	else if (key.len > 0 && !undo->request.read.reversed && htable_key_is_above_start(range, key))
+		*range = (rc_range) {key, range->stop, inclusive, range->stop_inclusive};
+}
+
+/* ---- stretches ---- */
+
+static inline void
+extend_stretch(UndoStage *undo, rc_bytes key)
+{
+	Stretch    *stretch = undo->stretch;
+
+	if (unlikely(key.len > stretch->capacity))
+		stretch->last.data = MemoryContextAlloc(undo->run_context, stretch->capacity = 2 * key.len);
+	if (key.len > 0)
+		memcpy(unconstify(uint8_t *, stretch->last.data), key.data, key.len);
+	stretch->last.len = key.len;
+}
+
+/* Continues with a stretch, which begins at the key if it is new. */
+static void
+turn_to_stretch(UndoStage *undo, uint64 number, rc_bytes key)
+{
+	MemoryContext caller = MemoryContextSwitchTo(undo->run_context);
+	int			i = list_length(undo->stretches);
+
+	while (i > 0 && (undo->stretch = list_nth(undo->stretches, i - 1))->number > number)
+		i--;
+	if (i == 0 || undo->stretch->number != number)
+	{
+		undo->stretch = palloc_object(Stretch);
+		*undo->stretch = (Stretch) {number, htable_bytes_copy(key)};
+		undo->stretches = list_insert_nth(undo->stretches, i, undo->stretch);
+	}
+	undo->has_batch = false;
+	MemoryContextSwitchTo(caller);
+}
+
+/* ---- images ---- */
+
+/* Reads the images after the stretch.  One search spans the ranges, so a long list of keys needs few searches. */
+static pg_noinline void
+read_next_images(UndoStage *undo, bool follows_batch)
+{
+	bool		reversed = undo->request.read.reversed;
+	bool		inclusive = undo->stretch->last.len == 0;
+	rc_bytes	from = inclusive ? undo->stretch->first : undo->stretch->last;
+	MemoryContext caller;
+	rc_range	range;
+	rc_range	last;
+	int			i;
+
+	undo->version = htable_images_version(&undo->images);
+	undo->has_batch = true;
+	undo->batch = (HtableImageBatch) {NIL};
+	undo->next_image = 0;
+	if (!htable_images_may_exist(&undo->images) || (i = find_range(undo, from, inclusive)) == count_ranges(undo))
+		return;
+	range = merged_range(undo, i);
+	undo->steps = follows_batch && key_is_read(undo, from) ? Min(undo->steps * 2, MAX_STEPS_PER_BATCH) :
+		Max(undo->steps / 2, 1);
+	cut_range_at(undo, &range, from, inclusive);
+	last = undo->request.feed != NULL ? (rc_range) {.start_inclusive = true} :
+		merged_range(undo, count_ranges(undo) - 1);
+	range = reversed ? (rc_range) {last.start, range.stop, last.start_inclusive, range.stop_inclusive} :
+		(rc_range) {range.start, last.stop, range.start_inclusive, last.stop_inclusive};
+	MemoryContextReset(undo->batch_context);
+	caller = MemoryContextSwitchTo(undo->batch_context);
+	undo->batch = htable_images_read(&undo->images, range, reversed, undo->steps);
+	MemoryContextSwitchTo(caller);
+}
+
+/* Consumes the next image before `bound`, or at it if `inclusive`.  An empty bound is the end of the read. */
+static inline const HtableImage *
+take_image(UndoStage *undo, rc_bytes bound, bool inclusive)
+{
+	if (unlikely(!undo->has_batch || undo->version != htable_images_version(&undo->images)))
+		read_next_images(undo, false);
+	for (;;)
+	{
+		const HtableImage *image = undo->next_image < list_length(undo->batch.images) ?
+			list_nth(undo->batch.images, undo->next_image) : NULL;
+		rc_bytes	key = image != NULL ? image->key : undo->batch.last_key;
+
+		if (key.len == 0 ||
+			(bound.len > 0 && compare_in_read_order(undo, key, bound) >= (image != NULL && inclusive)))
+			return NULL;
+		extend_stretch(undo, key);
+		if (image == NULL)
+		{
+			read_next_images(undo, true);
+			continue;
+		}
+		undo->next_image++;
+		if (key_is_read(undo, key))
+			return image;
+	}
+}
+
+static bool
+read_selects_cell(const rc_read *read, const rc_cell *cell)
+{
+	bool		selects = read->ncolumns == 0;
+
+	for (const rc_column *column = read->columns; !selects && column < read->columns + read->ncolumns; column++)
+		selects = rc_bytes_equal(column->family, cell->family) &&
+			(column->any_qualifier || rc_bytes_equal(column->qualifier, cell->qualifier));
+	return selects && (int64) cell->timestamp >= read->time_from;
+}
+
+/* Puts the image into undo->row as HBase would have returned it.  Returns false if HBase would have omitted it. */
+static bool
+load_image(UndoStage *undo, const HtableImage *image)
+{
+	MemoryContext caller = MemoryContextSwitchTo(undo->batch_context);
+	const HtableTest *test = undo->request.test;
+	uint8		salt = undo->salt_len > 0 ? rc_phoenix_salt(image->key, undo->source.desc->mapping->options->salt_buckets) :
+		0;
+	rc_row		whole = htable_row_of_image(image, undo->salt_len > 0 ? htable_bytes_join((rc_bytes) {&salt, 1}, image->key) :
+											image->key);
+	rc_cell    *cells = unconstify(rc_cell *, whole.cells);
+
+	MemoryContextSwitchTo(caller);
+	undo->row = (rc_row) {whole.key, cells};
+	if (test != NULL && !htable_filterplan_accepts(test, &whole, 0))
+		return false;
+	for (size_t i = 0; i < whole.ncells; i++)
+	{
+		if (read_selects_cell(&undo->request.read, &cells[i]))
+			cells[undo->row.ncells++] = cells[i];
+	}
+	return undo->row.ncells > 0;
+}
+
+/* Makes UPDATE and DELETE read the image's row again once they have locked it (write/current_rows.c). */
+static void
+note_use_of_image(HtableScanDesc *desc, const HtableImage *image)
+{
+	if (desc->decoder->store != NULL)
+		htable_rowstore_backdate_read(desc->decoder->store, image->clock);
+}
+
+/* ---- the stage ---- */
+
+static void
+undo_stage_begin(HtableSource *source)
+{
+	UndoStage  *undo = (UndoStage *) source;
+
+	undo->run_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw stretches", ALLOCSET_SMALL_SIZES);
+	undo->batch_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw images", ALLOCSET_DEFAULT_SIZES);
+}
+
+static bool
+undo_stage_open(HtableSource *source, HtableRequest *request)
+{
+	UndoStage  *undo = (UndoStage *) source;
+	const HtableScanDesc *desc = source->desc;
+	HtableRequest below = *request;
+
+	MemoryContextReset(undo->run_context);
+	*undo = (UndoStage) {*source, undo->run_context, undo->batch_context,.gap = -1,.steps = 1};
+	if ((undo->is_bypassed = request->read.time_to != PG_INT64_MAX))
+		return htable_source_open(source->input, request);
+
+	/* Only an ordered read can be continued after its limit. */
+	below.read.any_order &= request->read.limit == 0;
+	undo->request = below;
+	undo->input_limit = request->read.limit;
+	undo->images = *desc->images;
+	undo->salt_len = request->read.salt_buckets > 0 ||
+		(request->read.as_listed && desc->mapping->options->salt_buckets > 0);
+	if (undo->salt_len > 0)
+		undo->images = htable_image_set(desc->mapping->relid, desc->mapping->table_name, HTABLE_IMAGES_BY_UNSALTED_KEY,
+										desc->images->snapshot);
+	turn_to_stretch(undo, 0, (rc_bytes) {0});
+	return htable_source_open(source->input, &below);
+}
+
+/* Continues a read that has reached its limit, although images have dropped rows.  Returns false if nothing is left. */
+static bool
+read_beyond_limit(UndoStage *undo)
+{
+	MemoryContext caller = MemoryContextSwitchTo(undo->run_context);
+	HtableRequest rest = undo->request;
+	int			first = find_range(undo, undo->stretch->last, false);
+	int			n = count_ranges(undo) - first;
+	rc_range   *ranges = palloc_extended(sizeof(rc_range) * n, MCXT_ALLOC_HUGE);
+	bool		has_rest = n > 0 || rest.feed != NULL;
+
+	for (int i = 0; i < n; i++)
+	{
+		rc_range   *range = &ranges[rest.read.reversed ? n - 1 - i : i];
+
+		*range = range_of_read(undo, first + i);
+		if (i == 0 && !rest.read.as_listed)
+			cut_range_at(undo, range, htable_bytes_copy(undo->stretch->last), false);
+	}
+	rest.read.ranges = ranges;
+	rest.read.nranges = n;
+	rest.read.limit = undo->input_limit *= 2;
+	undo->nreceived = 0;
+	htable_source_each(undo->source.input, close, HTABLE_CLOSE_RUN);
+	has_rest = has_rest && htable_source_open(undo->source.input, &rest);
+	MemoryContextSwitchTo(caller);
+	return has_rest;
+}
+
+/* Sets undo->stored, or turns to the first gap at the end of the input.  Returns false for "no row yet". */
+static inline bool
+fetch_stored_row(UndoStage *undo, HtableSourceRow *row)
+{
+	uint64		number;
+
+	while (!htable_source_next(undo->source.input, row))
+	{
+		if (row->awaited != NULL)
+			return false;
+		if (undo->input_limit > 0 && undo->nreceived == undo->input_limit && read_beyond_limit(undo))
+			continue;
+		if (undo->stretch->number != 0)
+			turn_to_stretch(undo, 0, (rc_bytes) {0});
+		undo->gap = 0;
+		return true;
+	}
+	undo->stored = row->cells;
+	undo->nreceived++;
+	if (undo->request.read.any_order &&
+		(number = rc_scanner_stretch(((HtableFetchSource *) undo->source.input)->fetch.scanner)) != undo->stretch->number)
+		turn_to_stretch(undo, number, merged_key(undo, row->cells->key));
+	return true;
+}
+
+/* Returns the next image that follows a stretch, and precedes the next one; NULL at the end. */
+static const HtableImage *
+take_image_of_gap(UndoStage *undo)
+{
+	for (;; undo->gap++)
+	{
+		Stretch    *next = undo->gap + 1 < list_length(undo->stretches) ? list_nth(undo->stretches, undo->gap + 1) :
+			NULL;
+		const HtableImage *image = take_image(undo, next != NULL ? next->first : (rc_bytes) {0}, false);
+
+		if (image != NULL || next == NULL)
+			return image;
+		undo->stretch = next;
+		undo->has_batch = false;
+	}
+}
+
+static inline const rc_row *
+next_row_of_snapshot(UndoStage *undo, HtableSourceRow *row)
+{
+	for (;;)
+	{
+		const rc_row *current = NULL;
+		const HtableImage *image;
+		rc_bytes	key;
+
+		if (undo->stored == NULL && undo->gap < 0 && !fetch_stored_row(undo, row))
+			return NULL;
+		key = undo->stored != NULL ? merged_key(undo, undo->stored->key) : (rc_bytes) {0};
+		image = undo->stored != NULL ? take_image(undo, key, true) : take_image_of_gap(undo);
+		if (undo->stored != NULL && (image == NULL || rc_bytes_equal(image->key, key)))
+		{
+			current = undo->stored;
+			undo->stored = NULL;
+			extend_stretch(undo, key);
+		}
+		if (likely(image == NULL))
+			return current;
+		undo->source.desc->counters.images++;
+		if (!load_image(undo, image) || (undo->request.wants_current_rows && current == NULL))
+			continue;
+		if (undo->request.wants_current_rows)
+			return current;
+		note_use_of_image(undo->source.desc, image);
+		return &undo->row;
+	}
+}
+
+static bool
+undo_stage_next(HtableSource *source, HtableSourceRow *row)
+{
+	UndoStage  *undo = (UndoStage *) source;
+
+	if (undo->is_bypassed)
+		return htable_source_next(source->input, row);
+	if (undo->request.read.limit > 0 && undo->nreturned == undo->request.read.limit)
+		return false;
+	row->cells = next_row_of_snapshot(undo, row);
+	undo->nreturned += row->cells != NULL;
+	return row->cells != NULL;
+}
+
+static void
+undo_stage_explain(HtableSource *source, HtableExplainSection part, const HtableCounters *counters, ExplainState *es)
+{
+	if (part == HTABLE_EXPLAIN_REUSE && (counters->images > 0 || es->format != EXPLAIN_FORMAT_TEXT))
+		ExplainPropertyUInteger("Merged Images", NULL, counters->images, es);
+}
+
+const HtableSourceOps htable_undo_stage = {
+	sizeof(UndoStage),.begin = undo_stage_begin,.open = undo_stage_open,.next = undo_stage_next,
+	.explain = undo_stage_explain
+};
+
+/* ---- reads beside the stage ---- */
+
+void
+htable_replace_row_by_image(HtableScanDesc *desc, rc_row *row)
+{
+	const HtableImage *image = htable_first_image(desc->images, (rc_range) {row->key, row->key, true, true});
+
+	if (image == NULL)
+		return;
+	*row = htable_row_of_image(image, row->key);
+	desc->counters.images++;
+	note_use_of_image(desc, image);
+}
+
+rc_bytes
+htable_first_key_with_image(const HtableScanDesc *desc, HtableImageKeys keys, const rc_range *ranges, size_t nranges)
+{
+	HtableImageSet set;
+
+	if (desc->images == NULL)
+		return (rc_bytes) {0};
+	set = htable_image_set(desc->mapping->relid, desc->mapping->table_name, keys, desc->images->snapshot);
+	for (size_t i = 0; i < nranges; i++)
+	{
+		const HtableImage *image = htable_first_image(&set, ranges[i]);
+
+		if (image != NULL)
+			return image->key;
+	}
+	return (rc_bytes) {0};
+}

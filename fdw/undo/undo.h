@@ -1,0 +1,150 @@
+/*
+ * undo.h
+ *		Before-images of changed rows, with which the option "mvcc" shows each query its snapshot.
+ *
+ * HBase has only the newest row.  Before COMMIT sends a change, it inserts the row's old cells (its "image") into the
+ * unlogged table htable_undo, and deletes the image again.  So SQL never sees it, and VACUUM keeps it exactly while
+ * some snapshot does not see that transaction.  A reader replaces a row by the oldest image whose transaction it does
+ * not see (source/undo_stage.c).  This is exact for three reasons:
+ *
+ *	- Nothing is too new, since the reader looks for images after HBase has sent the row.
+ *	- Nothing is too old, since it waits for the committed transactions that are still sending its keys
+ *	  (redo/redo_wait.c).
+ *	- Row locks order the writers of a row, so a snapshot sees the first of them and none after.
+ *
+ * Read undo_table.c first.
+ */
+#ifndef HTABLE_UNDO_H
+#define HTABLE_UNDO_H
+
+#include "fdw/pending/pending.h"
+
+#include "utils/snapshot.h"
+
+/* ---- undo_table.c ---- */
+
+/* What the keys of images are.  A salted table has each image twice, since scans read it in two orders. */
+typedef enum HtableImageKeys
+{
+	HTABLE_IMAGES_BY_KEY,
+	HTABLE_IMAGES_BY_UNSALTED_KEY
+} HtableImageKeys;
+
+/* Tells readers without a search whether images concern them.  Several foreign tables may share one. */
+typedef struct HtableUndoSlot
+{
+	pg_atomic_uint64 version;	/* Incremented after images have been stored, and before their rows are sent. */
+	pg_atomic_uint32 newest_xid;	/* No later transaction has stored images. */
+} HtableUndoSlot;
+
+/* The images of an HBase table, either a foreign table's own or one of its indexes. */
+typedef struct HtableImageSet
+{
+	int64		id;
+	HtableUndoSlot *slot;
+	Snapshot	snapshot;		/* For reading: only the transactions that it does not see count. */
+} HtableImageSet;
+
+typedef struct HtableImage
+{
+	rc_bytes	key;
+	rc_bytes	data;			/* Of a row, its htable_append_cells; of an index entry, the row key. */
+	uint64		clock;			/* The htable_write_clock before the change was sent. */
+} HtableImage;
+
+typedef struct HtableImageBatch
+{
+	List	   *images;			/* The oldest HtableImage of each key, in the order of the read. */
+	rc_bytes	last_key;		/* The range continues after this key; empty if it does not. */
+} HtableImageBatch;
+
+typedef struct HtableImageWriter HtableImageWriter;
+
+extern HtableImageSet htable_image_set(Oid relid, const char *table_name, HtableImageKeys keys, Snapshot snapshot);
+
+/* Call it before a search.  The result of the search is complete for the rows that arrive while this stays the same. */
+static inline uint64
+htable_images_version(const HtableImageSet *set)
+{
+	pg_read_barrier();
+	return pg_atomic_read_u64(&set->slot->version);
+}
+
+/* Returns false if the snapshot surely sees all transactions that have stored images. */
+extern bool htable_images_may_exist(const HtableImageSet *set);
+
+/* Reads the first images of a range into the current memory context.  Stops after about `steps` index entries. */
+extern HtableImageBatch htable_images_read(const HtableImageSet *set, rc_range range, bool reversed, int steps);
+
+/* Returns the first image of the range, or NULL. */
+extern const HtableImage *htable_first_image(const HtableImageSet *set, rc_range range);
+
+/* Has a committed transaction changed the row?  With `only_keys`, has it deleted the row or changed a unique value? */
+extern bool htable_images_show_change(const HtableImageSet *set, rc_bytes key, bool only_keys);
+
+/* Removes all images, even if the transaction aborts.  The foreign table must have no readers. */
+extern void htable_images_remove(const HtableImageSet *set);
+
+/* The rows must be locked before htable_image_writer_begin, and be sent only after htable_image_writer_end. */
+extern HtableImageWriter *htable_image_writer_begin(void);
+extern void htable_store_image(HtableImageWriter *writer, const HtableImageSet *set, rc_bytes key, rc_bytes data,
+							   bool changes_keys);
+extern void htable_image_writer_end(HtableImageWriter *writer);
+
+/* ---- undo_rows.c: the images of rows and of index entries ---- */
+
+/* A foreign table with the option "mvcc" whose HBase table the transaction writes. */
+typedef struct HtableImageOwner
+{
+	Oid			relid;
+	const char *table_name;
+	Oid			writer_server;	/* The foreign server through which the transaction writes. */
+	bool		is_salted;
+	bool		has_one_cell;	/* The packed cell is all that the foreign table shows of a row. */
+} HtableImageOwner;
+
+/*
+ * Makes COMMIT store images for the foreign tables that show what a statement writes through `writer`.  Raises 0A000 if
+ * there are any, and the write mode leaves no images.
+ */
+extern void htable_images_before_write(HtableConnection *connection, const HtableMapping *writer, HtableWriteMode mode);
+
+/* Removes the images of the foreign tables that show what TRUNCATE has emptied. */
+extern void htable_images_after_truncate(HtableConnection *connection, Oid relid);
+
+/* Returns the HtableImageOwners that htable_images_before_write has found for an HBase table. */
+extern List *htable_image_owners(Oid serverid, const char *table_name);
+extern bool htable_transaction_keeps_images(void);
+
+/* Stores a row's image for each of the owners.  A row without cells did not exist. */
+extern void htable_store_row_image(HtableImageWriter *writer, const List *owners, const rc_row *row, bool changes_keys);
+
+/* Returns the cells of a row's image, in the current memory context. */
+extern rc_row htable_row_of_image(const HtableImage *image, rc_bytes key);
+
+extern void htable_store_entry_image(HtableImageWriter *writer, Oid relid, const char *index_table, rc_bytes entry,
+									 rc_bytes row_key);
+
+/* Passes at least the row keys of a range's removed index entries to `visit`.  Stops and returns false if that does. */
+extern bool htable_visit_removed_entries(const HtableImageSet *set, rc_range range,
+										 bool (*visit) (void *ctx, rc_bytes row_key), void *ctx);
+
+/* ---- undo_snapshot.c: what a snapshot means for statements and DDL ---- */
+
+/* Returns the images of a foreign table's rows for a scan, or NULL if it reads the current rows.  May warn. */
+extern HtableImageSet *htable_images_for_scan(const HtableMapping *mapping, Snapshot snapshot);
+
+/* May the table have an index that was built from rows which are newer than the snapshot? */
+extern bool htable_indexes_may_be_too_new(Oid relid, const HtableImageSet *rows);
+
+/* Must a statement fail if it changes or locks a row that has changed since its snapshot? */
+extern bool htable_first_updater_wins(const HtableMapping *mapping);
+
+/* Raises 40001 if htable_images_show_change, unless this transaction has inserted the row itself. */
+extern void htable_refuse_changed_row(const HtableImageSet *rows, const HtablePending *pending, rc_bytes key,
+									  bool only_keys);
+
+/* Locks the tables whose option "mvcc" an ALTER SERVER has changed, as ALTER FOREIGN TABLE would. */
+extern void htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt);
+
+#endif							/* HTABLE_UNDO_H */
