@@ -32,7 +32,8 @@ htable_store_image_of_change(const HtableApply *apply, HtableRowChange *row, con
 {
 	if (apply->image_writer == NULL || row->has_image || !rc_netrow_has_writes(&row->net))
 		return;
-	htable_store_row_image(apply->image_writer, apply->image_owners, &(rc_row) {row->key, before->cells, before->ncells},
+	htable_store_row_image(apply->image_writer, apply->image_owners,
+						   &(rc_row) {row->key, before->cells, before->ncells},
 						   changes_keys(apply->indexes, &row->net));
 	row->has_image = true;
 }
@@ -98,7 +99,9 @@ htable_apply_end_images(HtableApply *apply, const List *writes)
 			htable_store_image_of_change(apply, row, &(rc_row) {0});
 		else
 			htable_store_image_of_change(apply, row, &(rc_row) {
-				.cells = &(rc_cell) {row->key, read->family, read->qualifier, read->value, read->timestamp, RC_CELL_PUT},
+				.cells = &(rc_cell) {
+					row->key, read->family, read->qualifier, read->value, read->timestamp, RC_CELL_PUT
+				},
 				.ncells = 1
 			});
 	}

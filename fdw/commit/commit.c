@@ -27,27 +27,14 @@ static const HtableApplyPolicy commit_policy = {
 	.resolves_lost_responses = true,.applies_to_current_row = true,.wal_is_flushed = true
 };
 
-/* The rows of one HBase table that one user writes with one durability. */
-typedef struct CommitPart
-{
-	HtablePending *pending;
-	const HtableChangeOrigin *writer;
-	HtableApply *apply;
-	List	   *rows;			/* The HtableRowChanges of the current batch, in key order. */
-	List	   *checked;		/* OIDs of the foreign tables already compared with Phoenix's catalog. */
-	List	   *writes;			/* The members of `rows` that write, and are not only locked. */
-	bool		has_writes;		/* A row has been seen that is not only locked. */
-	bool		has_upsert;		/* A row has been seen that needs no permission to read. */
-} CommitPart;
-
 typedef struct HtableCommit
 {
 	MemoryContext context;
 	MemoryContext batch_context;
 	HtableTempFile *states;		/* Looked-up row states; NULL if all rows fit into one batch. */
 	uint64		states_read;	/* Number of bytes of `states` that have been read back. */
-	List	   *parts;			/* CommitParts, in the order in which their tables were first changed. */
-	const CommitPart *first_writer;	/* First part that writes.  Only bulk loads are written before it. */
+	List	   *parts;			/* HtableCommitParts, in the order in which their tables were first changed. */
+	const HtableCommitPart *first_writer;	/* First part that writes.  Only bulk loads are written before it. */
 	bool		single_batch;	/* All rows fit into one batch. */
 	bool		has_local_changes;	/* A crash would lose more than the transaction's writes to HBase. */
 	bool		uses_redo;		/* The rows are sent after the local commit. */
@@ -62,12 +49,7 @@ typedef struct HtableCommit
 	int64		nrows;			/* Number of rows in all batches so far. */
 	int64		written;		/* Number of rows in the batches that have been written. */
 	int64		count[HTABLE_NUM_ROW_OUTCOMES];	/* Rows of the failed batch, counted by outcome. */
-	enum
-	{
-		NOT_RECORDED, AS_ROWS, AS_RANGES
-	/* Form of the rows in the journal; a key range covers a batch's writes to one CommitPart. */
-	}			recorded;
-	int			first_item;		/* Index of the batch's first item in the journal entry. */
+	HtableCommitJournal journal;
 } Commit;
 
 /* ---- collecting the rows into batches ---- */
@@ -77,7 +59,7 @@ typedef struct HtableCommit
  * conditions.
  */
 static void
-fall_back_to_conditions_if_unsafe(const CommitPart *part)
+fall_back_to_conditions_if_unsafe(const HtableCommitPart *part)
 {
 	const char *obstacle = htable_why_cannot_write_exclusively(part->apply->connection, part->apply->table_name,
 															   htable_pending_is_of_phoenix(part->pending),
@@ -90,11 +72,11 @@ fall_back_to_conditions_if_unsafe(const CommitPart *part)
 	htable_force_conditional_writes(part->pending);
 }
 
-static CommitPart *
+static HtableCommitPart *
 find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChangeOrigin *writer)
 {
 	MemoryContext caller;
-	CommitPart *part;
+	HtableCommitPart *part;
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
@@ -105,7 +87,7 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChan
 			return part;
 	}
 	caller = MemoryContextSwitchTo(commit->context);
-	part = palloc0(sizeof(CommitPart));
+	part = palloc0(sizeof(HtableCommitPart));
 	part->pending = pending;
 	part->writer = writer;
 	part->apply = htable_apply_begin(commit->context, htable_pending_server_oid(pending), writer->userid,
@@ -115,7 +97,8 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChan
 	/* Images need their writers in order, which conditions do not ensure. */
 	if (part->apply->image_owners != NIL && htable_pending_total_rows() > HTABLE_COMMIT_MAX_ROW_LOCKS)
 		htable_lock_whole_table_at_commit(pending);
-	if (writer->is_exclusive && (commit->parts == NIL || ((CommitPart *) llast(commit->parts))->pending != pending))
+	if (writer->is_exclusive &&
+		(commit->parts == NIL || ((HtableCommitPart *) llast(commit->parts))->pending != pending))
 		fall_back_to_conditions_if_unsafe(part);
 	commit->parts = lappend(commit->parts, part);
 	MemoryContextSwitchTo(caller);
@@ -127,7 +110,7 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChan
  * and the foreign table may have been dropped.
  */
 static void
-recheck_phoenix_catalog(const Commit *commit, CommitPart *part, Oid relid)
+recheck_phoenix_catalog(const Commit *commit, HtableCommitPart *part, Oid relid)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 	const HtableMapping *mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
@@ -143,7 +126,7 @@ static void
 add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChange *row)
 {
 	const HtableChangeOrigin *writer = seen->writer;
-	CommitPart *part = find_or_add_commit_part(commit, commit->pending, writer);
+	HtableCommitPart *part = find_or_add_commit_part(commit, commit->pending, writer);
 
 	*row = (HtableRowChange) {seen->key, writer->relid, seen->net, HTABLE_NO_STATE,.sentinel = &writer->sentinel};
 	row->delete_timestamp = writer->delete_timestamp;
@@ -193,7 +176,7 @@ read_next_batch_of_changes(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		((CommitPart *) lfirst(lc))->rows = ((CommitPart *) lfirst(lc))->writes = NIL;
+		((HtableCommitPart *) lfirst(lc))->rows = ((HtableCommitPart *) lfirst(lc))->writes = NIL;
 	if (commit->pending == NULL)
 		return false;
 	resetStringInfo(&commit->last_key);
@@ -271,7 +254,7 @@ lock_all_changed_rows(Commit *commit)
 	{
 		foreach(lc, commit->parts)
 		{
-			const CommitPart *part = lfirst(lc);
+			const HtableCommitPart *part = lfirst(lc);
 			bool		is_exclusive = htable_commits_unconditionally(part->pending);
 
 			for (int i = 0; i < list_length(part->rows); i++)
@@ -325,7 +308,7 @@ is_logged(const Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const CommitPart *part = lfirst(lc);
+		const HtableCommitPart *part = lfirst(lc);
 
 		found |= part->has_writes &&
 			htable_backup_has_table(htable_pending_server_oid(part->pending), part->apply->table_name, NULL);
@@ -346,7 +329,7 @@ choose_exclusive_write_timestamp(Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const CommitPart *part = lfirst(lc);
+		const HtableCommitPart *part = lfirst(lc);
 
 		Assert(htable_table_is_locked(htable_pending_table_name(part->pending),
 									  htable_commits_unconditionally(part->pending)));
@@ -373,7 +356,7 @@ count_writes_of_batch(const Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		writes += list_length(((CommitPart *) lfirst(lc))->writes);
+		writes += list_length(((HtableCommitPart *) lfirst(lc))->writes);
 	return writes;
 }
 
@@ -385,82 +368,6 @@ commit_needs_journal_entry(const Commit *commit)
 		!commit->single_batch;
 }
 
-static bool
-add_part_to_journal(const Commit *commit, const CommitPart *part)
-{
-	rc_journal_item target = htable_journal_item_template(part->apply->connection,
-														  htable_pending_server_oid(part->pending),
-														  part->apply->table_name, part->writer);
-	ListCell   *lc;
-
-	if (commit->recorded == AS_RANGES && part->writes != NIL)
-	{
-		const HtableRowChange *first = linitial(part->writes);
-		const HtableRowChange *last = llast(part->writes);
-
-		target.relation = first->relid == last->relid ? first->relid : InvalidOid;
-		htable_journal_add_range(target, first->key, last->key);
-	}
-	foreach(lc, commit->recorded == AS_ROWS ? part->rows : NIL)
-	{
-		if (!htable_journal_add_row(target, lfirst(lc)))
-			return false;
-	}
-	return true;
-}
-
-/*
- * Adds the batch to the journal entry: as rows if the transaction is one batch and they fit, otherwise as key
- * ranges.
- */
-static void
-add_batch_to_journal(Commit *commit)
-{
-	bool		fits = commit->single_batch;
-	ListCell   *lc;
-
-	commit->recorded = AS_ROWS;
-	foreach(lc, commit->parts)
-		fits = fits && add_part_to_journal(commit, lfirst(lc));
-	if (fits)
-		return;
-	commit->recorded = AS_RANGES;
-	foreach(lc, commit->parts)
-		add_part_to_journal(commit, lfirst(lc));
-}
-
-/*
- * Sets the progress of the batch's journal items to their rows' outcomes, or to "unknown" before they are sent.
- * Returns the index of the next batch's first item.
- */
-static int
-set_batch_progress_in_journal(const Commit *commit, bool has_outcomes)
-{
-	int			item = commit->first_item;
-	ListCell   *lc;
-
-	foreach(lc, commit->recorded != NOT_RECORDED ? commit->parts : NIL)
-	{
-		const List *rows = commit->recorded == AS_ROWS ? ((CommitPart *) lfirst(lc))->rows :
-			((CommitPart *) lfirst(lc))->writes;
-		rc_journal_progress of_range = RC_JOURNAL_UNKNOWN;
-
-		for (int i = 0; i < list_length(rows); i++)
-		{
-			const HtableRowChange *row = list_nth(rows, i);
-			rc_journal_progress of_row = has_outcomes ? htable_outcome_to_journal_progress(row->outcome) :
-				RC_JOURNAL_UNKNOWN;
-
-			of_range = i == 0 || of_row == of_range ? of_row : RC_JOURNAL_UNKNOWN;
-			if (commit->recorded == AS_ROWS)
-				htable_journal_set_item_progress(item++, rc_netrow_has_writes(&row->net) ? of_row : RC_JOURNAL_LOCKED);
-		}
-		if (commit->recorded == AS_RANGES && rows != NIL)
-			htable_journal_set_item_progress(item++, of_range);
-	}
-	return item;
-}
-
 /* ---- failures: the sender has awaited all outcomes, unless a cancel ended the wait ---- */
 
 static void
@@ -470,7 +377,7 @@ record_failed_batch_outcomes(Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const CommitPart *part = lfirst(lc);
+		const HtableCommitPart *part = lfirst(lc);
 		rc_writer_stats stats;
 
 		htable_sender_told(part->apply->sender);
@@ -490,8 +397,8 @@ record_failed_batch_outcomes(Commit *commit)
 		htable_commit_report_add(part->apply, part->rows, true);
 	}
 	if (htable_journal_item_count() == 0)
-		add_batch_to_journal(commit);
-	set_batch_progress_in_journal(commit, true);
+		htable_journal_add_batch(&commit->journal, commit->parts, commit->single_batch);
+	htable_journal_set_batch_progress(&commit->journal, commit->parts, true);
 }
 
 /* If any row has or may have been written, replaces the current error by 40003, with the original as its detail. */
@@ -527,7 +434,7 @@ raise_if_partly_written(const Commit *commit)
 
 /* Begins to send the batch's new entries.  Unique values are checked again if a writer has ignored their locks. */
 static void
-send_entries_of_batch(const CommitPart *part)
+send_entries_of_batch(const HtableCommitPart *part)
 {
 	HtableApply *apply = part->apply;
 	int64		now = apply->exclusive_at != 0 ? apply->exclusive_at : htable_instant_now();
@@ -553,14 +460,14 @@ check_conditions_of_batch(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, htable_enable_commit_overlap && commit->uses_redo && commit->single_batch ? commit->parts : NIL)
-		probes = htable_add_probes_of_kinds(probes, ((CommitPart *) lfirst(lc))->apply,
-											htable_foresee_kinds_of_writes(((CommitPart *) lfirst(lc))->writes));
+		probes = htable_add_probes_of_kinds(probes, ((HtableCommitPart *) lfirst(lc))->apply,
+											htable_foresee_kinds_of_writes(((HtableCommitPart *) lfirst(lc))->writes));
 	htable_start_probes(probes, 0);
 	foreach(lc, overlaps ? commit->parts : NIL)
-		htable_apply_start_lookup(((CommitPart *) lfirst(lc))->apply, ((CommitPart *) lfirst(lc))->rows);
+		htable_apply_start_lookup(((HtableCommitPart *) lfirst(lc))->apply, ((HtableCommitPart *) lfirst(lc))->rows);
 	foreach(lc, commit->parts)
 	{
-		CommitPart *part = lfirst(lc);
+		HtableCommitPart *part = lfirst(lc);
 
 		/* A lookup replays the unsent COMMITs of its rows, but a single row may skip its lookup. */
 		if (list_length(part->rows) == 1)
@@ -582,7 +489,7 @@ check_conditions_of_batch(Commit *commit)
 			commit->first_writer = part;
 		if (part->writes != NIL)
 			probes = htable_add_probes_of_table(probes, part->apply, part->writes,
-												part != commit->first_writer || commit->first_item > 0);
+												part != commit->first_writer || commit->journal.first_item > 0);
 		if (commit->states != NULL)
 			htable_row_states_write_to_file(commit->states, part->writes);
 	}
@@ -595,13 +502,13 @@ load_spilled_states_of_batch(Commit *commit)
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		htable_row_states_read_from_file(commit->states, &commit->states_read, ((CommitPart *) lfirst(lc))->apply,
-										 ((CommitPart *) lfirst(lc))->writes);
+		htable_row_states_read_from_file(commit->states, &commit->states_read, ((HtableCommitPart *) lfirst(lc))->apply,
+										 ((HtableCommitPart *) lfirst(lc))->writes);
 }
 
 /* Lets the statements that have read these rows know that they must read them again. */
 static void
-stamp_written_rows(const CommitPart *part)
+stamp_written_rows(const HtableCommitPart *part)
 {
 	HtableRowStamper stamper = htable_stamp_table(part->apply->connection, part->apply->table_name,
 												  list_length(part->writes));
@@ -616,11 +523,11 @@ send_batch(Commit *commit)
 {
 	ListCell   *lc;
 
-	set_batch_progress_in_journal(commit, false);
+	htable_journal_set_batch_progress(&commit->journal, commit->parts, false);
 	htable_journal_save_current_entry();
 	foreach(lc, commit->parts)
 	{
-		const CommitPart *part = lfirst(lc);
+		const HtableCommitPart *part = lfirst(lc);
 
 		for (int i = 0; i < list_length(part->rows); i++)
 			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
@@ -632,9 +539,13 @@ send_batch(Commit *commit)
 			htable_endpoint_learn(part->apply->connection, part->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 	}
 	foreach(lc, commit->parts)
-		htable_commit_report_add(((CommitPart *) lfirst(lc))->apply, ((CommitPart *) lfirst(lc))->rows, false);
+	{
+		const HtableCommitPart *part = lfirst(lc);
+
+		htable_commit_report_add(part->apply, part->rows, false);
+	}
 	commit->written = commit->nrows;
-	commit->first_item = set_batch_progress_in_journal(commit, true);
+	commit->journal.first_item = htable_journal_set_batch_progress(&commit->journal, commit->parts, true);
 }
 
 static void
@@ -670,7 +581,7 @@ update_size_estimates(const Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const CommitPart *part = lfirst(lc);
+		const HtableCommitPart *part = lfirst(lc);
 
 		for (int i = 0; part->pending != last && htable_pending_writer_row_delta(part->pending, i, &relid, &rows); i++)
 			htable_sizes_add(part->apply->connection, htable_pending_table_name(part->pending), relid, rows);
@@ -711,7 +622,7 @@ htable_commit_begin_and_lock_rows(void)
 static bool
 single_row_needs_redo(Commit *commit)
 {
-	const CommitPart *part = linitial(commit->parts);
+	const HtableCommitPart *part = linitial(commit->parts);
 
 	return is_logged(commit) &&
 		(htable_pending_total_rows() > 1 || !part->has_upsert ||
@@ -730,8 +641,8 @@ protect_entries_from_late_row(const Commit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const HtableApply *apply = ((CommitPart *) lfirst(lc))->apply;
-		const List *writes = ((CommitPart *) lfirst(lc))->writes;
+		const HtableApply *apply = ((HtableCommitPart *) lfirst(lc))->apply;
+		const List *writes = ((HtableCommitPart *) lfirst(lc))->writes;
 		HtableRowChange *row = writes != NIL && apply->indexes != NULL ? linitial(writes) : NULL;
 
 		if (row == NULL)
@@ -752,7 +663,7 @@ htable_commit_choose_redo(HtableCommit *commit)
 
 	foreach(lc, commit->parts)
 	{
-		const CommitPart *part = lfirst(lc);
+		const HtableCommitPart *part = lfirst(lc);
 
 		/* The lookup checks the rows that are only locked, and nothing is sent for them. */
 		if (part->has_writes && !htable_commits_unconditionally(part->pending))
@@ -776,7 +687,7 @@ htable_commit_check_conditions(HtableCommit *commit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 
-	commit->first_item = htable_journal_item_count();
+	commit->journal.first_item = htable_journal_item_count();
 	choose_exclusive_write_timestamp(commit);
 	if (!commit->single_batch && !commit->uses_redo)
 		commit->states = htable_temp_open(TopTransactionResourceOwner, ROW_STATES_BUFFER_BYTES);
@@ -785,7 +696,7 @@ htable_commit_check_conditions(HtableCommit *commit)
 	{
 		check_conditions_of_batch(commit);
 		if (!commit->uses_redo && commit_needs_journal_entry(commit))
-			add_batch_to_journal(commit);
+			htable_journal_add_batch(&commit->journal, commit->parts, commit->single_batch);
 		CHECK_FOR_INTERRUPTS();
 	} while (!commit->single_batch && read_next_batch_of_changes(commit));
 	htable_indexes_await_new_entries();
@@ -802,7 +713,7 @@ end_commit(Commit *commit)
 
 	update_size_estimates(commit);
 	foreach(lc, commit->parts)
-		htable_apply_end(((CommitPart *) lfirst(lc))->apply);
+		htable_apply_end(((HtableCommitPart *) lfirst(lc))->apply);
 	if (commit->states != NULL)
 		htable_temp_close(commit->states);
 	MemoryContextSwitchTo(caller);
@@ -815,7 +726,8 @@ htable_commit_write_to_hbase(HtableCommit *commit)
 	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
 
 	send_all_batches(commit);
-	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_item_count());
+	Assert(commit->journal.form == HTABLE_JOURNAL_NOTHING ||
+		   commit->journal.first_item == htable_journal_item_count());
 	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
 	htable_indexes_remove_obsolete();
 	/* No snapshot may see the next writer of a row without this one. */

@@ -15,6 +15,19 @@
 
 typedef struct HtableCommit HtableCommit;
 
+/* The rows of one HBase table that one user writes with one durability. */
+typedef struct HtableCommitPart
+{
+	HtablePending *pending;
+	const HtableChangeOrigin *writer;
+	HtableApply *apply;
+	List	   *rows;			/* The HtableRowChanges of the current batch, in key order. */
+	List	   *checked;		/* OIDs of the foreign tables already compared with Phoenix's catalog. */
+	List	   *writes;			/* The members of `rows` that write, and are not only locked. */
+	bool		has_writes;		/* A row has been seen that is not only locked. */
+	bool		has_upsert;		/* A row has been seen that needs no permission to read. */
+} HtableCommitPart;
+
 /* Locks the rows of the buffered changes.  Returns NULL if there are none. */
 extern HtableCommit *htable_commit_begin_and_lock_rows(void);
 
@@ -78,6 +91,28 @@ extern void htable_commit_stop_wakeups(void);
 
 /* Resumes interrupts and the statement timeout at the end of the transaction.  Raises no error. */
 extern void htable_commit_resume_interrupts(bool committed);
+
+/* ---- commit_journal.c ---- */
+
+typedef struct HtableCommitJournal
+{
+	enum
+	{
+		HTABLE_JOURNAL_NOTHING,
+		HTABLE_JOURNAL_ROWS,
+		HTABLE_JOURNAL_RANGES	/* A key range covers a batch's writes to one HtableCommitPart. */
+	}			form;
+	int			first_item;		/* Index of the current batch's first item in the journal entry. */
+} HtableCommitJournal;
+
+/* Adds a batch to the journal entry: as rows if it is the only batch and they fit, otherwise as key ranges. */
+extern void htable_journal_add_batch(HtableCommitJournal *journal, const List *parts, bool is_only_batch);
+
+/*
+ * Sets the progress of the batch's journal items to their rows' outcomes, or to "unknown" before they are sent.
+ * Returns the index of the next batch's first item.
+ */
+extern int	htable_journal_set_batch_progress(const HtableCommitJournal *journal, const List *parts, bool has_outcomes);
 
 /* ---- commit_redo.c ---- */
 

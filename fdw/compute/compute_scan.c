@@ -104,7 +104,7 @@ request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *co
 	}
 	read.filter = filter;
 	memset(result, 0, sizeof(*result));
-	htable_redo_before_read(&read, false);
+	htable_redo_before_read(&read, false, NULL);
 	status = rc_aggregate_open(htable_session_client(connection), &read, kind, add_partial_result, result,
 							   &compute->running, &err);
 	htable_session_set_deadline(connection);

@@ -120,6 +120,7 @@ typedef struct HtableRowSearch
 	 */
 	bool		(*matches) (void *arg, TupleTableSlot *slot, TupleTableSlot *earlier);
 	void	   *arg;
+	bool		tests_constraints;	/* The result changes no column's meaning. */
 	HtableAudit *audit;			/* If not NULL, replaces `matches`: a row matches once this audit has failed. */
 } HtableRowSearch;
 

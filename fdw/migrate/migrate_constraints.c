@@ -45,6 +45,7 @@ find_violated_constraint(Relation rel, HtableMapping *mapping, List *constraints
 	ConstraintScan scan = {constraints, CreateExecutorState()};
 	HtableRowSearch search = {.mapping = mapping,.matches = row_violates_constraint,.arg = &scan};
 
+	search.tests_constraints = true;
 	search.attnos = htable_constraints_prepare(constraints, scan.estate);
 	htable_migrate_any_row_matches(rel, &search);
 	FreeExecutorState(scan.estate);

@@ -190,6 +190,9 @@ htable_migrate_any_row_matches(Relation rel, const HtableRowSearch *search)
 	ExecDropSingleTupleTableSlot(reader.earlier_slot);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
+	/* Old versions of local rows need not satisfy new constraints either. */
+	if (mapping->has_mvcc && !reader.found && search->audit == NULL && !search->tests_constraints)
+		htable_outdate_images(mapping->relid);
 	return reader.found;
 }
 

@@ -36,7 +36,7 @@ typedef struct SpooledRows
 static void
 spool_foreign_rows(const HtableTableMove *move, SpooledRows *rows)
 {
-	SPIParseOpenOptions options = {.cursorOptions = CURSOR_OPT_NO_SCROLL};
+	SPIParseOpenOptions options = {.cursorOptions = CURSOR_OPT_NO_SCROLL,.read_only = true};
 	MemoryContext context = CurrentMemoryContext;
 	Portal		cursor;
 	uint64		n;
@@ -44,9 +44,14 @@ spool_foreign_rows(const HtableTableMove *move, SpooledRows *rows)
 	htable_progress_begin("reading from HBase");
 	rows->attnums = htable_move_stored_columns(move->relid);
 	rows->store = tuplestore_begin_heap(false, false, work_mem);
+
+	/* With the option "mvcc", the transaction's snapshot would lack what others have committed before the lock. */
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetLatestSnapshot());
 	cursor = SPI_cursor_parse_open(NULL, psprintf("SELECT %s FROM ONLY %s",
 												  htable_move_column_names(move->relid, rows->attnums),
 												  move->qualified), &options);
+	PopActiveSnapshot();
 	MemoryContextSwitchTo(context);
 	rows->desc = CreateTupleDescCopy(cursor->tupDesc);
 	do

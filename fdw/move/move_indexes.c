@@ -110,6 +110,17 @@ build_or_adopt_index(Oid relid, HtableIndexDefinition *index)
 		htable_index_store(relid, index->name, index);
 }
 
+/* The option "mvcc" applies once the table is exclusive.  An earlier move may have left images in another layout. */
+static void
+begin_images(Oid relid)
+{
+	const HtableMapping *mapping = htable_mapping_make(relid);
+
+	if (mapping->has_mvcc)
+		htable_remove_row_images(mapping);
+	htable_images_begin(relid);
+}
+
 void
 htable_move_build_indexes(const HtableTableMove *move)
 {
@@ -123,6 +134,7 @@ htable_move_build_indexes(const HtableTableMove *move)
 				(errmsg("table \"%s\" keeps its indexes, and so gets the option \"exclusive\"", move->relname),
 				 errdetail("Only this foreign table may write its HBase table.")));
 	htable_migrate_set_option(move->relid, 0, "exclusive", "true");
+	begin_images(move->relid);
 	/* New names are chosen last, so that they differ from those that the other indexes keep. */
 	foreach(lc, move->indexes)
 	{

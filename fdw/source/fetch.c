@@ -57,7 +57,7 @@ htable_fetch_open(HtableFetch *fetch, const rc_read *read)
 
 	fetch->otherwise = NULL;
 	if (htable_session_options(fetch->connection)->storage == NULL)
-		htable_redo_before_read(read, fetch->skips_locked);
+		htable_redo_before_read(read, fetch->skips_locked, fetch->snapshot);
 	if (rc_scanner_open(htable_session_client(fetch->connection), read, &fetch->scanner, &err) != RC_OK)
 		htable_raise(fetch->connection, fetch->table_name, &err);
 }
@@ -285,6 +285,7 @@ htable_fetch_source_open(HtableSource *source, HtableRequest *request)
 	fetch->total = &source->desc->counters.stats;
 	fetch->feed = request->feed;
 	fetch->skips_locked = statement_skips_locked_rows(source->desc);
+	fetch->snapshot = request->merges_images && !request->wants_current_rows ? source->desc->images->snapshot : NULL;
 	htable_fetch_open(fetch, &request->read);
 	if (request->names_families)
 		fetch->otherwise = read_without_names(source->desc, request->test, &request->read);

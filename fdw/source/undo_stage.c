@@ -73,7 +73,9 @@ compare_in_read_order(const UndoStage *undo, rc_bytes a, rc_bytes b)
 static int
 count_ranges(const UndoStage *undo)
 {
-	return undo->request.feed != NULL ? undo->request.feed->count(undo->request.feed) : (int) undo->request.read.nranges;
+	const HtableRequest *request = &undo->request;
+
+	return request->feed != NULL ? request->feed->count(request->feed) : (int) request->read.nranges;
 }
 
 static rc_range
@@ -233,10 +235,15 @@ take_image(UndoStage *undo, rc_bytes bound, bool inclusive)
 	}
 }
 
+/* A column that shows whether a row exists may have become NOT NULL only after the image. */
 static bool
-read_selects_cell(const rc_read *read, const rc_cell *cell)
+read_selects_cell(const UndoStage *undo, const rc_cell *cell)
 {
-	bool		selects = read->ncolumns == 0;
+	const HtableScanDesc *desc = undo->source.desc;
+	const rc_read *read = &undo->request.read;
+	bool		selects = read->ncolumns == 0 ||
+		(intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER_ATTNO)) != 0 &&
+		 htable_mapping_reads_family(desc->mapping, cell->family));
 
 	for (const rc_column *column = read->columns; !selects && column < read->columns + read->ncolumns; column++)
 		selects = rc_bytes_equal(column->family, cell->family) &&
@@ -250,10 +257,10 @@ load_image(UndoStage *undo, const HtableImage *image)
 {
 	MemoryContext caller = MemoryContextSwitchTo(undo->batch_context);
 	const HtableTest *test = undo->request.test;
-	uint8		salt = undo->salt_len > 0 ? rc_phoenix_salt(image->key, undo->source.desc->mapping->options->salt_buckets) :
-		0;
-	rc_row		whole = htable_row_of_image(image, undo->salt_len > 0 ? htable_bytes_join((rc_bytes) {&salt, 1}, image->key) :
-											image->key);
+	int			buckets = undo->source.desc->mapping->options->salt_buckets;
+	uint8		salt = undo->salt_len > 0 ? rc_phoenix_salt(image->key, buckets) : 0;
+	rc_bytes	key = undo->salt_len > 0 ? htable_bytes_join((rc_bytes) {&salt, 1}, image->key) : image->key;
+	rc_row		whole = htable_row_of_image(image, key);
 	rc_cell    *cells = unconstify(rc_cell *, whole.cells);
 
 	MemoryContextSwitchTo(caller);
@@ -262,7 +269,7 @@ load_image(UndoStage *undo, const HtableImage *image)
 		return false;
 	for (size_t i = 0; i < whole.ncells; i++)
 	{
-		if (read_selects_cell(&undo->request.read, &cells[i]))
+		if (read_selects_cell(undo, &cells[i]))
 			cells[undo->row.ncells++] = cells[i];
 	}
 	return undo->row.ncells > 0;
@@ -301,6 +308,7 @@ undo_stage_open(HtableSource *source, HtableRequest *request)
 
 	/* Only an ordered read can be continued after its limit. */
 	below.read.any_order &= request->read.limit == 0;
+	below.merges_images = true;
 	undo->request = below;
 	undo->input_limit = request->read.limit;
 	undo->images = *desc->images;
@@ -361,8 +369,10 @@ fetch_stored_row(UndoStage *undo, HtableSourceRow *row)
 	}
 	undo->stored = row->cells;
 	undo->nreceived++;
-	if (undo->request.read.any_order &&
-		(number = rc_scanner_stretch(((HtableFetchSource *) undo->source.input)->fetch.scanner)) != undo->stretch->number)
+	if (!undo->request.read.any_order)
+		return true;
+	number = rc_scanner_stretch(((HtableFetchSource *) undo->source.input)->fetch.scanner);
+	if (number != undo->stretch->number)
 		turn_to_stretch(undo, number, merged_key(undo, row->cells->key));
 	return true;
 }

@@ -71,7 +71,7 @@ htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg)
 	rc_error	err;
 
 	if (table->mapping->options->can->has_servers)
-		htable_redo_before_read(&table->read, false);
+		htable_redo_before_read(&table->read, false, NULL);
 	if (!table->mapping->options->can->has_servers)
 		htable_files_rows(table->connection, &table->read, take, arg, &table->stats);
 	else if (htable_probe_rows(table->connection, &table->read, take, arg, &table->stats, &err) != RC_OK)

@@ -27,14 +27,15 @@
 typedef enum HtableImageKeys
 {
 	HTABLE_IMAGES_BY_KEY,
-	HTABLE_IMAGES_BY_UNSALTED_KEY
+	HTABLE_IMAGES_BY_UNSALTED_KEY,
+	HTABLE_IMAGES_OF_DDL		/* No rows, but the marks that DDL leaves (undo_snapshot.c). */
 } HtableImageKeys;
 
 /* Tells readers without a search whether images concern them.  Several foreign tables may share one. */
 typedef struct HtableUndoSlot
 {
 	pg_atomic_uint64 version;	/* Incremented after images have been stored, and before their rows are sent. */
-	pg_atomic_uint32 newest_xid;	/* No later transaction has stored images. */
+	pg_atomic_uint64 newest_xid;	/* A full transaction ID.  No later transaction has stored images. */
 } HtableUndoSlot;
 
 /* The images of an HBase table, either a foreign table's own or one of its indexes. */
@@ -82,7 +83,7 @@ extern const HtableImage *htable_first_image(const HtableImageSet *set, rc_range
 /* Has a committed transaction changed the row?  With `only_keys`, has it deleted the row or changed a unique value? */
 extern bool htable_images_show_change(const HtableImageSet *set, rc_bytes key, bool only_keys);
 
-/* Removes all images, even if the transaction aborts.  The foreign table must have no readers. */
+/* Removes all images, even if the transaction aborts. */
 extern void htable_images_remove(const HtableImageSet *set);
 
 /* The rows must be locked before htable_image_writer_begin, and be sent only after htable_image_writer_end. */
@@ -112,6 +113,12 @@ extern void htable_images_before_write(HtableConnection *connection, const Htabl
 /* Removes the images of the foreign tables that show what TRUNCATE has emptied. */
 extern void htable_images_after_truncate(HtableConnection *connection, Oid relid);
 
+/* Removes a foreign table's images of rows, even if the transaction aborts.  The table must have no readers. */
+extern void htable_remove_row_images(const HtableMapping *mapping);
+
+/* May a foreign table get the images of what is written through another? */
+extern bool htable_may_get_images(Oid relid, Oid writer);
+
 /* Returns the HtableImageOwners that htable_images_before_write has found for an HBase table. */
 extern List *htable_image_owners(Oid serverid, const char *table_name);
 extern bool htable_transaction_keeps_images(void);
@@ -131,7 +138,16 @@ extern bool htable_visit_removed_entries(const HtableImageSet *set, rc_range ran
 
 /* ---- undo_snapshot.c: what a snapshot means for statements and DDL ---- */
 
-/* Returns the images of a foreign table's rows for a scan, or NULL if it reads the current rows.  May warn. */
+/* Records that DDL relies on what it has found in the current rows, which need not be true of the images. */
+extern void htable_outdate_images(Oid relid);
+
+/* Records that a table gets the option "mvcc", if it does, and waits for the writers that store no images for it. */
+extern void htable_images_begin(Oid relid);
+
+/*
+ * Returns the images of a foreign table's rows for a scan, or NULL if it reads the current rows.  Warns if some are
+ * missing, and raises 40001 if they are outdated.
+ */
 extern HtableImageSet *htable_images_for_scan(const HtableMapping *mapping, Snapshot snapshot);
 
 /* May the table have an index that was built from rows which are newer than the snapshot? */

@@ -31,10 +31,10 @@ requests_mvcc(Oid relid, const HtableMapping *writer)
 		GetFdwRoutineByRelId(relid)->BeginForeignScan == GetFdwRoutineByRelId(writer->relid)->BeginForeignScan;
 }
 
-static bool
-may_get_images_of(Oid relid, const HtableMapping *writer)
+bool
+htable_may_get_images(Oid relid, Oid writer)
 {
-	return has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
+	return has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer));
 }
 
 /*
@@ -56,13 +56,13 @@ tables_needing_images(HtableConnection *connection, const HtableMapping *writer,
 			htable_compare_cluster(htable_cluster_of(connection, writer->table_name),
 								   GetForeignServerIdByRelId(relid)) == HTABLE_OTHER_CLUSTER)
 			continue;
-		if (may_get_images_of(relid, writer))
+		if (htable_may_get_images(relid, writer->relid))
 			LockRelationOid(relid, mode);
 		else if (!ConditionalLockRelationOid(relid, AccessShareLock))
 			continue;
 		if (!requests_mvcc(relid, writer) || (other = htable_mapping_try(relid)) == NULL || !other->has_mvcc)
 			continue;
-		if (may_get_images_of(relid, writer))
+		if (htable_may_get_images(relid, writer->relid))
 			mappings = lappend(mappings, other);
 		else
 			ereport(WARNING,
@@ -145,22 +145,24 @@ htable_images_before_write(HtableConnection *connection, const HtableMapping *wr
 }
 
 void
+htable_remove_row_images(const HtableMapping *mapping)
+{
+	for (int keys = HTABLE_IMAGES_BY_KEY; keys <= HTABLE_IMAGES_BY_UNSALTED_KEY; keys++)
+	{
+		HtableImageSet set = htable_image_set(mapping->relid, mapping->table_name, keys, NULL);
+
+		htable_images_remove(&set);
+	}
+}
+
+void
 htable_images_after_truncate(HtableConnection *connection, Oid relid)
 {
 	const HtableMapping *truncated = htable_mapping_try(relid);
 	ListCell   *lc;
 
 	foreach(lc, truncated != NULL ? tables_needing_images(connection, truncated, AccessExclusiveLock) : NIL)
-	{
-		const HtableMapping *mapping = lfirst(lc);
-
-		for (int keys = HTABLE_IMAGES_BY_KEY; keys <= HTABLE_IMAGES_BY_UNSALTED_KEY; keys++)
-		{
-			HtableImageSet set = htable_image_set(mapping->relid, mapping->table_name, keys, NULL);
-
-			htable_images_remove(&set);
-		}
-	}
+		htable_remove_row_images(lfirst(lc));
 }
 
 List *

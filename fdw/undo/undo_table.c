@@ -3,7 +3,8 @@
  *		Reads and writes the table htable_undo.
  *
  * Its index lists the images of a key from the newest to the oldest, with their transaction IDs.  So a reader visits
- * the heap only for the transactions that it does not see, and is done with a key at the first one that it sees.
+ * the heap only for the transactions that it does not see, and is done with a key at the first one that it sees.  For a
+ * key with many images it finds that boundary by bisection, so a hot row does not slow a long report down.
  *
  * The image of an aborted transaction is right, too, but may vanish at any time.  A reader keeps no lock and no pin
  * between its calls, so an idle cursor does not stop VACUUM.
@@ -33,11 +34,16 @@
 #define COLUMN_CHANGES_KEYS	6
 #define COLUMN_DATA			7
 
+#define NUM_SCAN_KEYS		3
+
 /* Tables that share a slot search needlessly after each other's COMMITs. */
 #define NUM_SLOTS			4096
 
 /* A batch ends at this size, or at work_mem. */
 #define MAX_BATCH_BYTES		(1024 * 1024)
+
+/* Images of one key beyond which a bisection takes less time than a walk. */
+#define MAX_STEPS_PER_KEY	32
 
 /* Index entries that a search for the first image passes in one call. */
 #define STEPS_TO_FIRST_IMAGE	64
@@ -60,7 +66,7 @@ init_shared(void *memory)
 	for (int i = 0; i < NUM_SLOTS; i++)
 	{
 		pg_atomic_init_u64(&new->slots[i].version, 0);
-		pg_atomic_init_u32(&new->slots[i].newest_xid, InvalidTransactionId);
+		pg_atomic_init_u64(&new->slots[i].newest_xid, InvalidTransactionId);
 	}
 }
 
@@ -84,11 +90,12 @@ htable_image_set(Oid relid, const char *table_name, HtableImageKeys keys, Snapsh
 	};
 }
 
+/* An ID so old that it has wrapped around causes at most a needless search. */
 bool
 htable_images_may_exist(const HtableImageSet *set)
 {
 	pg_read_barrier();
-	return TransactionIdFollowsOrEquals(pg_atomic_read_u32(&set->slot->newest_xid), set->snapshot->xmin);
+	return TransactionIdFollowsOrEquals((TransactionId) pg_atomic_read_u64(&set->slot->newest_xid), set->snapshot->xmin);
 }
 
 /* Finding a table of the extension takes longer than a search, so its OID is kept. */
@@ -115,28 +122,43 @@ typedef struct UndoScan
 	TransactionId xid;			/* Transaction of the current index entry. */
 } UndoScan;
 
+static ScanKeyData
+key_of_bound(rc_bytes key, bool is_start, bool inclusive)
+{
+	ScanKeyData result;
+
+	ScanKeyInit(&result, COLUMN_KEY, is_start ? (inclusive ? BTGreaterEqualStrategyNumber : BTGreaterStrategyNumber) :
+				(inclusive ? BTLessEqualStrategyNumber : BTLessStrategyNumber),
+				is_start ? (inclusive ? F_BYTEAGE : F_BYTEAGT) : (inclusive ? F_BYTEALE : F_BYTEALT),
+				htable_bytes_datum(key));
+	return result;
+}
+
+static void
+restart_scan(UndoScan *scan, ScanKeyData second, ScanKeyData third)
+{
+	ScanKeyData keys[NUM_SCAN_KEYS] = {{0}, second, third};
+
+	ScanKeyInit(&keys[0], COLUMN_SET, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(scan->set->id));
+	index_rescan(scan->index_scan, keys, NUM_SCAN_KEYS, NULL, 0);
+}
+
 /* Returns false if the database has no images at all. */
 static bool
 begin_scan(UndoScan *scan, const HtableImageSet *set, rc_range range, LOCKMODE mode)
 {
 	static const AttrNumber indexed[] = {COLUMN_SET, COLUMN_KEY, COLUMN_SEQ, COLUMN_XID};
-	ScanKeyData keys[3];
-	int			nkeys = range.stop.len > 0 ? 3 : 2;
+	ScanKeyData start = key_of_bound(range.start, true, range.start_inclusive);
 
 	*scan = (UndoScan) {set, open_undo_table(mode)};
 	if (scan->table == NULL)
 		return false;
 	InitNonVacuumableSnapshot(scan->not_vacuumable, GlobalVisTestFor(scan->table));
-	ScanKeyInit(&keys[0], COLUMN_SET, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(set->id));
-	ScanKeyInit(&keys[1], COLUMN_KEY, range.start_inclusive ? BTGreaterEqualStrategyNumber : BTGreaterStrategyNumber,
-				range.start_inclusive ? F_BYTEAGE : F_BYTEAGT, htable_bytes_datum(range.start));
-	ScanKeyInit(&keys[2], COLUMN_KEY, range.stop_inclusive ? BTLessEqualStrategyNumber : BTLessStrategyNumber,
-				range.stop_inclusive ? F_BYTEALE : F_BYTEALT, htable_bytes_datum(range.stop));
 	scan->index_scan = compat_index_beginscan(scan->table,
 											  htable_open_table_index(scan->table, lengthof(indexed), indexed),
-											  &scan->not_vacuumable, nkeys);
+											  &scan->not_vacuumable, NUM_SCAN_KEYS);
 	scan->index_scan->xs_want_itup = true;
-	index_rescan(scan->index_scan, keys, nkeys, NULL, 0);
+	restart_scan(scan, start, range.stop.len > 0 ? key_of_bound(range.stop, false, range.stop_inclusive) : start);
 	scan->slot = table_slot_create(scan->table, NULL);
 	return true;
 }
@@ -187,6 +209,42 @@ fetch_image(UndoScan *scan)
 	return index_fetch_heap(scan->index_scan, scan->slot) ? ExecFetchSlotHeapTuple(scan->slot, false, NULL) : NULL;
 }
 
+/* Restarts the scan, and moves it to the oldest entry of a key from this place in the order on. */
+static bool
+seek_entry(UndoScan *scan, Datum key, uint64 seq)
+{
+	ScanKeyData keys[2];
+
+	ScanKeyInit(&keys[0], COLUMN_KEY, BTEqualStrategyNumber, F_BYTEAEQ, key);
+	ScanKeyInit(&keys[1], COLUMN_SEQ, BTGreaterEqualStrategyNumber, F_INT8GE, UInt64GetDatum(seq));
+	restart_scan(scan, keys[0], keys[1]);
+	return next_entry(scan, BackwardScanDirection);
+}
+
+/* Returns a copy of a key's oldest image that the snapshot needs, or NULL.  The scan loses its position. */
+static HeapTuple
+bisect_images(UndoScan *scan, rc_bytes key)
+{
+	Datum		datum = htable_bytes_datum(key);
+	uint64		low = 0;		/* All entries before it are seen. */
+	uint64		high = pg_atomic_read_u64(&undo_shared()->next_seq);
+	HeapTuple	tuple;
+
+	for (uint64 middle = 0; low < high; middle = low + (high - low) / 2)
+	{
+		if (seek_entry(scan, datum, middle) && entry_is_seen(scan))
+			low = DatumGetUInt64(column_of_entry(scan, COLUMN_SEQ)) + 1;
+		else
+			high = middle;
+	}
+	for (bool found = seek_entry(scan, datum, low); found; found = next_entry(scan, BackwardScanDirection))
+	{
+		if (!entry_is_seen(scan) && (tuple = fetch_image(scan)) != NULL)
+			return heap_copytuple(tuple);
+	}
+	return NULL;
+}
+
 /* Appends the image to the batch.  Returns false if its transaction has aborted meanwhile, and its value is gone. */
 static bool
 add_to_batch(const UndoScan *scan, HeapTuple tuple, rc_bytes key, HtableImageBatch *batch, Size *bytes)
@@ -214,6 +272,7 @@ read_batch(UndoScan *scan, bool reversed, int steps, HtableImageBatch *batch)
 	Size		bytes = 0;
 	HeapTuple	oldest = NULL;
 	bool		is_decided = false; /* The current key's remaining entries do not matter. */
+	int			steps_in_key = 0;
 	StringInfoData key;
 
 	initStringInfo(&key);
@@ -241,6 +300,13 @@ read_batch(UndoScan *scan, bool reversed, int steps, HtableImageBatch *batch)
 		{
 			key.len = 0;
 			htable_append_bytes(&key, next);
+			steps_in_key = 0;
+		}
+		else if (++steps_in_key >= MAX_STEPS_PER_KEY)
+		{
+			batch->last_key = current;
+			return is_decided || (oldest = bisect_images(scan, current)) == NULL ||
+				add_to_batch(scan, oldest, current, batch, &bytes);
 		}
 		else if (is_decided)
 			continue;
@@ -377,6 +443,7 @@ htable_store_image(HtableImageWriter *writer, const HtableImageSet *set, rc_byte
 void
 htable_image_writer_end(HtableImageWriter *writer)
 {
+	uint64		xid = U64FromFullTransactionId(GetTopFullTransactionId());
 	ListCell   *lc;
 
 	CommandCounterIncrement();
@@ -385,10 +452,9 @@ htable_image_writer_end(HtableImageWriter *writer)
 	foreach(lc, writer->slots)
 	{
 		HtableUndoSlot *slot = lfirst(lc);
-		uint32		newest = pg_atomic_read_u32(&slot->newest_xid);
+		uint64		newest = pg_atomic_read_u64(&slot->newest_xid);
 
-		while (TransactionIdPrecedes(newest, GetTopTransactionId()) &&
-			   !pg_atomic_compare_exchange_u32(&slot->newest_xid, &newest, GetTopTransactionId()))
+		while (newest < xid && !pg_atomic_compare_exchange_u64(&slot->newest_xid, &newest, xid))
 			;
 		(void) pg_atomic_add_fetch_u64(&slot->version, 1);
 	}

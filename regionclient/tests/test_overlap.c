@@ -110,6 +110,16 @@ ahead(void)
 	fake_stop(&server);
 }
 
+static int
+number_of(const rc_row *row)
+{
+	int			n = 0;
+
+	for (size_t i = 1; i < row->key.len; i++)
+		n = 10 * n + row->key.data[i] - '0';
+	return n;
+}
+
 /* A reader that rests now and then, so that several answers of a region wait. */
 static void
 rests(bool any_order)
@@ -123,6 +133,9 @@ rests(bool any_order)
 	check		c = {0};
 	bool		seen[10000] = {false};
 	int			n = 0;
+	uint64_t	stretch_of[800] = {0};
+	int			arrival_of[800] = {0};
+	int			misplaced = 0;
 
 	begin(800, 4, 5);
 	server.config.fetch_bytes = 350;	/* what five rows take */
@@ -134,6 +147,8 @@ rests(bool any_order)
 	{
 		if (any_order ? !check_new(&c, row, seen) : !check_row(row, 0, n, false))
 			break;
+		stretch_of[number_of(row)] = rc_scanner_stretch(scanner);
+		arrival_of[number_of(row)] = n;
 		c.rows = ++n;
 		if (n % 7 == 0)
 			while (fake_serve_all(&server))
@@ -142,6 +157,10 @@ rests(bool any_order)
 	ok(status == RC_OK && row == NULL && n == 800 && c.reordered == any_order,
 	   "answers that wait are given out one after the other, %s (%d rows)",
 	   any_order ? "of any region" : "in order", n);
+	for (int i = 1; i < 800; i++)
+		misplaced += stretch_of[i] == stretch_of[i - 1] ? arrival_of[i] < arrival_of[i - 1] :
+			stretch_of[i] < stretch_of[i - 1];
+	ok(misplaced == 0 && (stretch_of[799] > 0) == any_order, "... in stretches that are numbered in the order of keys");
 	rc_scanner_close(scanner, false);
 	rc_client_close(client);
 	fake_stop(&server);

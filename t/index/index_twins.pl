@@ -2,7 +2,7 @@
 #
 # A foreign table of a second server has the same rows.  It may write them only while there is no index.
 # In one layout the statements go through a parent of htable_add_parent.  The last one has packed rows, and so have all
-# with HTABLE_TEST_LAYOUT=packed.
+# with HTABLE_TEST_LAYOUT=packed.  If HTABLE_TEST_MVCC is also "on", statements run in an old snapshot as well.
 # No statement's outcome depends on the order of its rows, since HBase's indexes are checked when a statement ends.
 use strict;
 use warnings;
@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableDeclarations qw(create_foreign create_twin pack_cells store_randomly);
+use HTableOldSnapshot;
 use HTableTest qw(how_many);
 use HTableUtils qw(chance outcome pick plan_of);
 use List::Util qw(shuffle);
@@ -26,7 +27,7 @@ my %values = (
 	s => [ map {"'$_'"} '', 'x', 'x ', 'xy', 'y' ], n => [ 0 .. 3 ]);
 my @columns = qw(id a u d f s n);
 my %types = (a => 'int4', u => 'text', d => 'numeric', f => 'float8', s => 'char(2)', n => 'int4');
-my (%seen, @log, $has_run_ddl, $redeclaration, $stored, $drop);
+my (%seen, @log, $has_run_ddl, $redeclaration, $stored, $drop, $old);
 
 sub value_of { my ($column) = @_; return $column ne 'id' && chance(0.15) ? 'NULL' : pick(@{ $values{$column} }) }
 sub row { my %given = @_; return '(' . join(', ', map { $given{$_} // value_of($_) } @columns) . ')' }
@@ -159,10 +160,20 @@ sub check_entries
 	return $has_run_ddl = 0;
 }
 
+# The snapshot outlives several transactions, and their indexes.  A statement's locks are gone when the next begins.
+sub compare_in_old_snapshot
+{
+	return if !$ENV{HTABLE_TEST_MVCC};
+	$old->renew if !$old->{is_open} || chance(0.05);
+	$old->compare($_, \@log) for query(), query(), grep { !/^MERGE|\), \(/ } write_statement();
+	return;
+}
+
 sub transaction
 {
 	check_entries();
 	@log = ();
+	compare_in_old_snapshot();
 	return write_without_indexes() if ++$seen{transactions} % 70 == 35;
 	return both(statement()) if chance(0.3);
 	both($_) for 'BEGIN', 'SAVEPOINT s';
@@ -178,6 +189,7 @@ sub transaction
 
 $_->do('SET client_min_messages = warning') for $local, $foreign;
 $local->do('CREATE SCHEMA twin; CREATE SCHEMA twin_away; CREATE SCHEMA public_away; SET search_path = twin');
+$old = HTableOldSnapshot->new(sub { $t->connect }, $local, $foreign, \%seen);
 $t->make_server($foreign, 'second', HTableTest::other_address());
 for my $layout ('plain', 'salted', 'parent', 'packed')
 {
@@ -209,6 +221,7 @@ for my $layout ('plain', 'salted', 'parent', 'packed')
 		first_indexes(), 'ANALYZE t', 'CREATE VIEW shown AS SELECT id, a, u FROM t';
 	is(eval { transaction() for 1 .. $transactions / 2; both('TABLE t'); '' } // $@, '',
 		"$layout: equal outcomes");
+	$old->end;
 	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
 	is(outcome($foreign, "SELECT reason FROM htable_check_table('$stored') WHERE bad > 0"), '', 'no entry is missing');
 	$foreign->do($drop);
@@ -216,6 +229,7 @@ for my $layout ('plain', 'salted', 'parent', 'packed')
 }
 cmp_ok($seen{index}, '>', $transactions / 20, 'queries have used the indexes');
 cmp_ok($seen{'SQLSTATE 23505'}, '>', $transactions / 20, 'writes have met duplicates');
+ok($seen{'old rows'} && $seen{'old 40001'}, 'old snapshots have met changed rows') if $ENV{HTABLE_TEST_MVCC};
 ok($seen{bypass} && $seen{second}, 'the second server has been refused, and has written');
 note explain \%seen;
 $foreign->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes'

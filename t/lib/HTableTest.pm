@@ -10,7 +10,7 @@
 #	$t->table($name)			an HBase table name of this file; dropped at its end
 #
 # With HTABLE_TEST_EXCLUSIVE, each foreign table that the test declares gets the option "exclusive".
-# HTABLE_TEST_LAYOUT is the option "move_layout" of its servers.
+# HTABLE_TEST_LAYOUT is the option "move_layout" of its servers, and HTABLE_TEST_MVCC their option "mvcc".
 #
 # Values are Perl byte strings everywhere; escape() makes them arguments of HTool.
 package HTableTest;
@@ -78,6 +78,7 @@ sub make_server
 	$options{quorum} //= _need('HTABLE_QUORUM') unless $options{bootstrap};
 	$options{weak_write_check} //= 'on' if release_is_before('2.3');
 	$options{move_layout} //= $ENV{HTABLE_TEST_LAYOUT} if $ENV{HTABLE_TEST_LAYOUT};
+	$options{mvcc} //= $ENV{HTABLE_TEST_MVCC} if $ENV{HTABLE_TEST_MVCC};
 	%options = (auth => 'kerberos', keytab => "$ENV{HTABLE_KEYTABS}/pgsvc.keytab", principal => 'pgsvc', %options)
 		if $ENV{HTABLE_KEYTABS};
 	my $list = join ', ', map { "$_ " . $db->quote($options{$_}) } sort keys %options;

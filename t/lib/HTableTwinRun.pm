@@ -10,6 +10,7 @@ use warnings;
 use Exporter 'import';
 use HTableBulk;
 use HTableDeclarations qw(random_cell column_definition create_foreign create_parent create_twin);
+use HTableOldSnapshot;
 use HTableTest qw(release_is_before wait_for);
 use HTableTimelines qw(has_timeline timeline_indexes);
 use HTableTwinStatements qw(names cells random_query random_write load_statements column_sweep);
@@ -23,7 +24,7 @@ our @EXPORT_OK = qw(prepare_database open_sessions foreign_session is_stamped fa
 # A failure shows this many characters of each result.
 use constant SHOWN_LENGTH => 4000;
 
-my ($connect, $local, $foreign, $meter, @log, %seen);
+my ($connect, $local, $foreign, $old, $meter, @log, %seen);
 
 sub foreign_session { return $foreign }
 sub statements_run { return @log }
@@ -45,6 +46,7 @@ sub open_sessions
 	($local, $foreign) = map { $connect->() } 1, 2;
 	$_->do("SET client_min_messages = error; SET timezone = 'UTC'; SET jit = off") for $local, $foreign;
 	$local->do('SET search_path = twin, public');
+	$old = HTableOldSnapshot->new($connect, $local, $foreign, \%seen);
 	return $foreign->do("LOAD 'htable_fdw'; SET plan_cache_mode = force_generic_plan");
 }
 
@@ -104,7 +106,8 @@ sub create_hbase_table
 sub load
 {
 	my ($d) = @_;
-	my $is_bulk = $d->{shape} eq 'row' && !grep({ $_->{type} eq 'map' } @{ $d->{columns} }) && chance(0.1);
+	my $is_bulk = $d->{shape} eq 'row' && !grep({ $_->{type} eq 'map' } @{ $d->{columns} }) && chance(0.1)
+		&& !$d->{options}{mvcc};
 	only_foreign("SET htable_fdw.write_mode = 'bulk'") if $is_bulk;
 	both(@$_) for load_statements($d);
 	only_foreign('RESET htable_fdw.write_mode') if $is_bulk;
@@ -177,7 +180,10 @@ sub alter_both
 	my ($subcommand) = @_;
 	return 0 unless only_foreign("ALTER TABLE t $subcommand", qw(0A000 55000));
 	$seen{'ALTER TABLE'}++;
-	return $local->do("ALTER TABLE t $subcommand");
+	$local->do("ALTER TABLE t $subcommand");
+	# A new type or a domain rewrites the twin, which older snapshots then see empty.  NOT NULL does not hold for them.
+	$old->renew if $subcommand =~ /TYPE|NOT NULL|small/ && $old->{is_open};
+	return 1;
 }
 
 sub alter
@@ -218,8 +224,9 @@ sub vary_settings
 		qw(key_range projection value_filter overwrite increment keep_rows lookup_join limit key_order
 			single_row_commit));
 	my @parallel = map {"SET $_ = 0"} qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size);
-	return only_foreign(join '; ', (map {"RESET $_"} @off, qw(parallel_setup_cost)),
-		(map { chance(0.1) ? "SET $_ = off" : () } @off), chance(0.1) ? @parallel : ());
+	$old->{settings} = join '; ', (map {"RESET $_"} @off, qw(parallel_setup_cost)),
+		(map { chance(0.1) ? "SET $_ = off" : () } @off), chance(0.1) ? @parallel : ();
+	return only_foreign($old->{settings});
 }
 
 # Prepares a query with parameters in place of its constants, and returns the statement that executes it.
@@ -240,6 +247,8 @@ sub query
 	my $sql = random_query($d);
 	only_foreign('EXPLAIN (' . pick('VERBOSE', 'ANALYZE, VERBOSE', 'FORMAT JSON') . ") $sql")
 		if !$meter && chance(0.2);
+	# A locking clause would wait for this script's own transaction.
+	$old->compare($sql, \@log) if $sql !~ / FOR / || $local->ping == 1;
 	return both($sql) if chance(0.85);
 	return both(with_generic_plan($sql), $sql);
 }
@@ -300,6 +309,7 @@ sub try_declaration
 	my ($d, $steps, $measure) = @_;
 	($meter, @log) = ($measure);
 	create_tables($d);
+	$old->renew if $d->{options}{mvcc};
 	both($_) for $d->{rows} && chance(0.25) ? column_sweep($d) : ();
 	my $analyzed_at = int rand $steps * 0.8;
 	for my $step (0 .. $steps - 1)
@@ -319,6 +329,7 @@ sub try_declaration
 
 sub clean_up
 {
+	$old->end;
 	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
 	wait_for(60, sub { eval { open_sessions($connect) } }) if grep { !$_->ping } $local, $foreign;
 	$local->do('DROP TABLE IF EXISTS twin.t');

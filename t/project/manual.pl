@@ -48,7 +48,7 @@ my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member']
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
 	moves => ['event_2026_12'], moving => [qw(orders shipment shipment_2 iot:sample event_2025_12
 		event_2026_12)],
-	transactions => ['account'], functions => [qw(customer invoice receipt crm:contact)]);
+	transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (
@@ -67,6 +67,11 @@ my %ADAPT = (
 	},
 	# One code block of this page shows only column definitions, so wrap it in CREATE FOREIGN TABLE.
 	tables => sub { s/\A( +\w+ +jsonb .*)/CREATE FOREIGN TABLE maps (\n$1) SERVER hbase;\n/s },
+	# A second session runs the transfer.
+	transactions => sub {
+		s{\A(UPDATE wallet .*)}
+			{\\setenv PGHOST :HOST\n\\setenv PGPORT :PORT\n\\! psql -XqU postgres app -c '$1'};
+	},
 );
 
 # Replaces the addresses of the examples by those of this test's servers.

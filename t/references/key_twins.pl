@@ -1,7 +1,8 @@
 # key_twins.pl - random foreign keys between local and moved tables give the rows and errors of PostgreSQL's own.
 #
 # Each of HTABLE_TEST_ROUNDS rounds moves a table or changes its parent, draws new keys, and runs transactions with
-# DML, savepoints and DDL.  Every third round runs without batches.
+# DML, savepoints and DDL.  Every third round runs without batches.  With HTABLE_TEST_LAYOUT=packed and
+# HTABLE_TEST_MVCC=on, statements also run in the snapshot from the start of their round.
 use strict;
 use warnings;
 
@@ -9,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMove qw(dump_of);
+use HTableOldSnapshot;
 use HTableTest qw(how_many);
 use HTableUtils qw(chance outcome pick);
 use Test::More;
@@ -20,6 +22,7 @@ $db->do('CREATE SCHEMA app; SET search_path = app, public');
 $twin->do('CREATE SCHEMA twin; SET search_path = twin');
 my @tables = map {"t$_"} 0 .. 3;
 my (%is_moved, %has_parent, %seen, @log, $moves);
+my $old = HTableOldSnapshot->new(sub { $t->connect }, $twin, $db, \%seen);
 
 # Returns whether the statement has succeeded.  Which of several violations comes first depends on the rows' order.
 sub both
@@ -102,6 +105,7 @@ sub transaction
 		both(both($sql) && chance(0.85) ? 'RELEASE s' : 'ROLLBACK TO s');
 	}
 	both('COMMIT');
+	$old->compare($_, \@log) for $old->{is_open} ? (map({"TABLE $_"} @tables), map { dml() } 1 .. 4) : ();
 	return both(join ' UNION ALL ', map {"SELECT '$_', id, u, a, b, c FROM $_"} @tables);
 }
 
@@ -125,10 +129,13 @@ for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 9, 60))
 		. join ', ', map { "($_, $_, " . reference() . ', ' . reference() . ')' } 1 .. 8) for @tables;
 	both(new_key(pick(@tables), pick(qw(a a b b c)), pick('', '', 'NOT VALID'))) for 1 .. 6;
 	toggle(pick(@tables));
+	$old->renew if $ENV{HTABLE_TEST_MVCC};
 	transaction() for 1 .. 20;
+	$old->end;
 	pass("round $round equals the twin");
 }
 cmp_ok($seen{$_}, '>', 10, "$seen{$_} statements have ended as $_") for qw(23503 INSERT UPDATE DELETE ALTER);
+ok($seen{'old rows'} && $seen{'old 40001'}, 'old snapshots have met changed rows') if $ENV{HTABLE_TEST_MVCC};
 for my $table (@tables)
 {
 	toggle($table) while $is_moved{$table};

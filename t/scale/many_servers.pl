@@ -110,6 +110,15 @@ $c = width('SELECT count(*) FILTER (WHERE k > before)'
 is($c->{result}, 5 * SERVERS - 1, 'a scan in key order keeps the order');
 cmp_ok($c->{at_once}, '>=', 32, '... and becomes as wide once its regions prove small');
 
+# Large regions fill the window, so that only a scan that leaves the order of keys keeps its servers busy.
+my ($off, $on) = map {
+	width("SELECT count(*) FROM big WHERE k < '000080000000' AND random() < 2 AND k LIKE '%00'",
+		"BEGIN; SET max_parallel_workers_per_gather = 0; ALTER FOREIGN TABLE big OPTIONS (row_marker 'f:v',"
+		. " element_widths '', exclusive 'on', mvcc '$_')")
+} qw(off on);
+cmp_ok($on->{rounds}, '<=', 1.1 * $off->{rounds}, 'the option mvcc leaves a scan its concurrency');
+cmp_ok($on->{calls}, '<=', 1.1 * $off->{calls}, '... and its calls');
+
 # The table has too many rows to be read, so only the region servers can have counted them.
 $c = width('SELECT count(*) FROM big', "BEGIN; ALTER FOREIGN TABLE big OPTIONS (ADD use_remote_estimate 'on')");
 is($c->{result}, SERVERS * 1_000_000, 'an aggregate is computed by all servers');

@@ -6,6 +6,7 @@
 #	HTABLE_TEST_DECLARATIONS	how many declarations
 #	HTABLE_TEST_FIRST			the number of the first
 #	HTABLE_TEST_LAYOUT			"packed" packs all tables that can be, and not only every fourth
+#	HTABLE_TEST_MVCC			"on" also runs the queries of packed tables in an old snapshot (HTableOldSnapshot)
 use strict;
 use warnings;
 
@@ -50,6 +51,17 @@ sub empty_hbase_table
 	return $name;
 }
 
+# A table whose rows expire cannot have the option.  With element_widths, one keeps it without packed columns.
+sub use_mvcc
+{
+	my ($d) = @_;
+	my $options = $d->{options};
+	return $options->{mvcc} = '0' if !grep({ $_ eq 'packed' } @{ $d->{traits} }) || $options->{row_ttl}
+		|| !$options->{row_marker}
+		|| grep { $_->{name} eq 'ttl' } @{ $d->{columns} };
+	return @$options{qw(mvcc exclusive write_mode element_widths)} = (qw(on on transaction), '');
+}
+
 open_sessions(sub { $t->connect });
 prepare_database(foreign_session());
 my $failures = 0;
@@ -60,6 +72,7 @@ for my $number ($first .. $first + $declarations - 1)
 	enlarge($d, LARGE_SCALE) if $number % LARGE_EVERY == 2;
 	push @{ $d->{traits} }, 'packed'
 		if ($number % PACKED_EVERY == 0 || ($ENV{HTABLE_TEST_LAYOUT} // '') eq 'packed') && pack_cells($d);
+	use_mvcc($d) if $ENV{HTABLE_TEST_MVCC};
 	@$d{qw(hbase_table clock)} = (empty_hbase_table($d), 1_000_000 * $number);
 	unless (eval { try_declaration($d, STATEMENTS); 1 })
 	{
@@ -78,5 +91,6 @@ my $is_representative = $declarations >= ($seed == 1 && $first == 1 ? 60 : 500);
 cmp_ok($seen{$_} // 0, '>', 0, "the run has met: $_") for !$is_representative ? () :
 	(map({"shape $_"} qw(row versions cells)), 'only keys', 'no key', 'partition', 'index', 'bulk load', 'ALTER TABLE',
 		qw(INSERT UPDATE DELETE), 'SQLSTATE 23505', 'large values', 'wide rows', 'sparse columns', 'packed');
+ok($seen{'old rows'}, 'queries in old snapshots have differed from the current rows') if $ENV{HTABLE_TEST_MVCC};
 cmp_ok($seen{rows}, '>', $seen{'no rows'} // 0, 'most statements have found rows') if $is_representative;
 done_testing();

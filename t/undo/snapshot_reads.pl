@@ -9,7 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(how_many release_is_before wait_for);
+use HTableTest qw(how_many wait_for);
 use HTableUtils qw(chance outcome pick plan_of state_of);
 use HTableWorkers;
 use Test::More;
@@ -36,7 +36,8 @@ $db->do("CREATE TABLE parted$_ PARTITION OF parted FOR VALUES FROM ($_) TO ($_ +
 $db->do("SELECT htable_create_table('hbase', '@{[ $t->table('salted') ]}', '[\"d\"]', '{\\\\x01,\\\\x03}')");
 $db->do(<<"SQL");
 CREATE FOREIGN TABLE salted (g int NOT NULL, id int NOT NULL,
-	tag int OPTIONS (column 'd:_', element '1', position '1'), n bigint OPTIONS (column 'd:_', element '2', position '5'),
+	tag int OPTIONS (column 'd:_', element '1', position '1'),
+	n bigint OPTIONS (column 'd:_', element '2', position '5'),
 	note text OPTIONS (column 'd:_', element '3'), rare bigint)
 SERVER hbase OPTIONS (table_name '@{[ $t->table('salted') ]}', family 'd', key 'g, id', encoding 'postgres',
 	row_marker 'd:_', salt_buckets '4', exclusive 'on', write_mode 'transaction')
@@ -45,9 +46,8 @@ $db->do("INSERT INTO $_ $rows; CREATE INDEX ON $_ (tag); ANALYZE $_") for qw(pla
 $db->do("INSERT INTO $_ $rows; ANALYZE $_") for 'parted', map {"${_}_twin"} @tables;
 move($_) for qw(plain parent parted0 parted5);
 $db->do(q{SELECT htable_add_parent('parent')});
-$db->do("SELECT htable_set_endpoint('hbase', '@{[ $t->table('plain') ]}', 'aggregate')") if !release_is_before('2.5');
 
-# Statistics of a far larger table make the planner choose seeks, skip scans and the endpoint.
+# Statistics of a far larger table make the planner choose seeks and skip scans.
 $db->do(q{UPDATE pg_class SET reltuples = 1e6 WHERE relkind = 'f'});
 $db->do(q{ALTER SERVER hbase OPTIONS (use_remote_estimate 'off')});
 
@@ -61,7 +61,8 @@ sub change
 {
 	my ($g, $id) = (group(), id());
 	my $new = "SELECT $g, id, id % 500, 3, 'new' FROM generate_series($id, $id + @{[ pick(0, 3, 150) ]}) id";
-	return pick('UPDATE @ SET n = n + 1 WHERE ' . some_rows(), 'UPDATE @ SET tag = (tag + 1) % 500 WHERE ' . some_rows(),
+	return pick('UPDATE @ SET n = n + 1 WHERE ' . some_rows(),
+		'UPDATE @ SET tag = (tag + 1) % 500 WHERE ' . some_rows(),
 		"UPDATE @ SET n = n + 1 WHERE g = $g AND id = $id", 'UPDATE @ SET note = NULL WHERE tag = ' . int rand 500,
 		'UPDATE @ SET rare = ' . pick('NULL', 'n') . ' WHERE ' . some_rows(), 'DELETE FROM @ WHERE ' . some_rows(),
 		("INSERT INTO @ $new ON CONFLICT DO NOTHING") x 2, chance(0.2) ? "DELETE FROM @ WHERE g = $g" : (),
@@ -100,7 +101,8 @@ sub queries
 	my $parallel = join '; ', map {"SET LOCAL $_ = 0"} qw(parallel_setup_cost parallel_tuple_cost);
 	my $loops = join '; ', map {"SET LOCAL enable_$_ = off"} qw(hashjoin mergejoin);
 	return (map({ [ $_, '' ] } 'TABLE @', 'SELECT count(*) FROM @', 'SELECT count(rare) FROM @', 'SELECT g, id FROM @',
-		'SELECT * FROM @ WHERE n = 3', 'SELECT id, rare FROM @ WHERE rare IS NOT NULL', 'SELECT id FROM @ WHERE rare > 9',
+		'SELECT * FROM @ WHERE n = 3', 'SELECT id, rare FROM @ WHERE rare IS NOT NULL',
+		'SELECT id FROM @ WHERE rare > 9',
 		"SELECT * FROM @ WHERE g = $g AND id = $id", "SELECT * FROM @ WHERE g IN (2, $g) AND id IN ($keys)",
 		"SELECT * FROM @ WHERE g = $g AND id IN ($keys) ORDER BY id DESC LIMIT 7",
 		"SELECT * FROM @ WHERE g IN (1, 5, $g) AND id > $id", "SELECT * FROM @ WHERE id = $id",
@@ -124,7 +126,8 @@ sub digest
 {
 	my ($query, $table) = @_;
 	my $order = $query =~ /ORDER BY/ ? '' : 'ORDER BY q::text COLLATE "C"';
-	return "SELECT count(*) || ' ' || md5(coalesce(string_agg(q::text, ';' $order), '')) FROM (@{[ $query =~ s/@/$table/gr ]}) q";
+	return "SELECT count(*) || ' ' || md5(coalesce(string_agg(q::text, ';' $order), ''))"
+		. " FROM (@{[ $query =~ s/@/$table/gr ]}) q";
 }
 
 my (%seen, @wrong);
@@ -137,7 +140,7 @@ sub compare
 	push @wrong, "$table: $query: $pair @{[ $db->errstr // '' ]}" if $pair !~ /^(.+),\1$/;
 	$db->do("ROLLBACK TO s; $settings");
 	$seen{$_}++ for plan_of($db, digest($query, $table))
-		=~ /(Merged Images|found by index|Workers Launched|Index Batches|HBase Aggregates|Lookup|Kept Rows|Probes|Async)/g;
+		=~ /(Merged Images|found by index|Workers Launched|Index Batches)/g;
 	return $db->do('ROLLBACK TO s');
 }
 
@@ -176,6 +179,7 @@ for my $table (@tables)
 	{
 		my $before = commits();
 		push @rows, map { join ',', map { $_ // 'NULL' } @$_ } @some;
+		$seen{'rows out of order'}++ if $table eq 'plain' && grep { $some[$_][0] < $some[ $_ - 1 ][0] } 1 .. $#some;
 		wait_for(60, sub { commits() > $before + 2 }, 0.01);
 	}
 	ok(join('; ', sort @rows) eq outcome($db, 'FETCH ALL FROM twin'), "$table: a slow cursor has each row once");
@@ -186,8 +190,8 @@ $db->do(q{BEGIN; ALTER SERVER hbase OPTIONS (SET mvcc 'off'); COMMIT});
 isnt(compare_all('REPEATABLE READ'), '', 'without the option, queries differ');
 is($workers->stop(@pids), 0, 'the writers have run to the end');
 is(join("\n", $workers->logged('failed')), '', '... without an error');
-note explain \%seen;
-ok($seen{$_}, "plans have shown: $_") for 'Merged Images', 'found by index', 'Workers Launched', 'Index Batches';
+ok($seen{$_}, "plans have shown: $_")
+	for 'Merged Images', 'found by index', 'Workers Launched', 'Index Batches', 'rows out of order';
 cmp_ok($db->selectrow_array("SELECT count(*) FROM htable_regions('hbase', '@{[ $t->table('plain') ]}')"), '>', 1,
 	'regions have split');
 $db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');

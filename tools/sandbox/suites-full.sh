@@ -35,6 +35,7 @@ previous_release servers,tools        the last release's SQL tests and scripts, 
 costs            servers              RPCs, examined rows and bytes of random statements, against the last release
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
 packed           servers,tools        the scripts of moves, indexes, keys and declarations, on packed tables
+mvcc             servers,tools        the twins of declarations, indexes and keys, also in old snapshots
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 records          servers              t/full/records.pl on cells that fastavro and Google's Protobuf library write
@@ -146,6 +147,7 @@ suites_open_full() {
     suite_part costs suite_costs                            # alone: planning waits only briefly for HBase
     suite_part exclusive_writes suite_exclusive_writes
     suite_part packed suite_packed
+    suite_part mvcc suite_mvcc
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
@@ -316,6 +318,11 @@ suite_packed() {
         declarations index_twins key_twins parents round_trip copy_out \
         move_safety move_migrations move_dependents moved_partitions parent_guards own_indexes index_order \
         key_privileges every_option mirror_rows
+}
+
+suite_mvcc() {
+    HTABLE_TEST_LAYOUT=packed HTABLE_TEST_MVCC=on HTABLE_TEST_DECLARATIONS=300 HTABLE_TEST_TRANSACTIONS=300 \
+        HTABLE_TEST_ROUNDS=9 tests_queue 2 declarations index_twins key_twins snapshot_reads
 }
 
 suite_recovery() { tests_queue 1 full/recovery; }
