@@ -1,6 +1,7 @@
 # HTableOldSnapshot - compares a table that has the option mvcc with its twin in an old snapshot.
 #
-#	$old = HTableOldSnapshot->new($connect, $local, $foreign, \%seen)	the two sessions write the twins, and lend their paths
+#	$old = HTableOldSnapshot->new($connect, $local, $foreign, \%seen)
+#								the two sessions write the twins, and lend their paths
 #	$old->renew					takes a new snapshot; both twins must have the same committed rows
 #	$old->compare($sql, \@log)	runs a statement in the snapshot, undoes it, and dies if the outcomes differ
 #	$old->end					releases the snapshot; compare() then does nothing
