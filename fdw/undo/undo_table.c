@@ -95,7 +95,8 @@ bool
 htable_images_may_exist(const HtableImageSet *set)
 {
 	pg_read_barrier();
-	return TransactionIdFollowsOrEquals((TransactionId) pg_atomic_read_u64(&set->slot->newest_xid), set->snapshot->xmin);
+	return TransactionIdFollowsOrEquals((TransactionId) pg_atomic_read_u64(&set->slot->newest_xid),
+										set->snapshot->xmin);
 }
 
 /* Finding a table of the extension takes longer than a search, so its OID is kept. */
