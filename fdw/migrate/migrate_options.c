@@ -163,11 +163,13 @@ htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *
 		htable_migrate_notice_unverified(migration->rel, "its new options, since the declaration is not valid yet");
 		return;
 	}
-	if (htable_statement_sets_named_option(stmt, "mvcc, exclusive, element_widths, table_name, salt_buckets"))
+	if (htable_statement_sets_named_option(stmt, "mvcc, exclusive, element_widths, row_ttl, table_name, salt_buckets"))
 		htable_images_begin(mapping->relid);
 	if (mapping->options->added_parent != NULL && migration->rel->rd_rel->relispartition)
 		check_key_of_added_parent(mapping);
 	scope = find_what_needs_verification(migration, mapping, stmt);
+	if (mapping->has_mvcc && scope.attnos != NULL)
+		htable_outdate_images(mapping->relid);
 	if (scope.attnos == NULL && !scope.checks_row_marker && !scope.indexes)
 		return;
 	if (migration->redeclares || !verify_rows_against_options(migration->rel, mapping, &scope))

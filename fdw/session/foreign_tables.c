@@ -41,7 +41,7 @@ named_hbase_table(HeapTuple tuple)
 }
 
 List *
-htable_foreign_tables_naming(Oid serverid, const char *table_name)
+htable_foreign_tables_of_wrapper(Oid serverid)
 {
 	Oid			wrapper = GetForeignServer(serverid)->fdwid;
 	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
@@ -53,12 +53,32 @@ htable_foreign_tables_naming(Oid serverid, const char *table_name)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		ForeignServer *server = GetForeignServerExtended(form->ftserver, FSV_MISSING_OK);
+		HtableNamingTable *table;
 
-		if (server != NULL && server->fdwid == wrapper && strcmp(named_hbase_table(tuple), table_name) == 0)
-			found = lappend_oid(found, form->ftrelid);
+		if (server == NULL || server->fdwid != wrapper)
+			continue;
+		table = palloc_object(HtableNamingTable);
+		*table = (HtableNamingTable) {form->ftrelid, named_hbase_table(tuple)};
+		found = lappend(found, table);
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
+	return found;
+}
+
+List *
+htable_foreign_tables_naming(Oid serverid, const char *table_name)
+{
+	List	   *found = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_foreign_tables_of_wrapper(serverid))
+	{
+		const HtableNamingTable *table = lfirst(lc);
+
+		if (strcmp(table->table_name, table_name) == 0)
+			found = lappend_oid(found, table->relid);
+	}
 	return found;
 }
 

@@ -44,6 +44,7 @@ typedef struct HtableImageSet
 	int64		id;
 	HtableUndoSlot *slot;
 	Snapshot	snapshot;		/* For reading: only the transactions that it does not see count. */
+	bool		counts_own;		/* The current transaction counts too. */
 } HtableImageSet;
 
 typedef struct HtableImage

@@ -3,14 +3,12 @@
  *		Decides whether images can show a snapshot, and raises the conflicts of REPEATABLE READ.
  *
  * DDL that images cannot undo leaves a mark among them, which thus lasts as long as a snapshot does not see that DDL.
- * Only the snapshot of a whole transaction can be that old, since a statement takes its own after its locks.
  */
 #include "undo.h"
 
 #include "access/htup_details.h"
 #include "access/parallel.h"
 #include "access/xact.h"
-#include "access/xlog.h"
 #include "storage/lmgr.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -32,10 +30,11 @@ store_mark(Oid relid, const char *mark)
 }
 
 static bool
-snapshot_precedes_mark(Oid relid, const char *mark, Snapshot snapshot)
+snapshot_precedes_mark(Oid relid, const char *mark, Snapshot snapshot, bool counts_own)
 {
 	HtableImageSet marks = htable_image_set(relid, "", HTABLE_IMAGES_OF_DDL, snapshot);
 
+	marks.counts_own = counts_own;
 	return htable_images_show_change(&marks, htable_text_bytes(mark), false);
 }
 
@@ -45,20 +44,28 @@ htable_outdate_images(Oid relid)
 	store_mark(relid, MARK_OF_NEW_COLUMNS);
 }
 
-void
-htable_images_begin(Oid relid)
+static void
+begin_images(Oid relid, const List *declarations)
 {
 	const HtableMapping *mapping = htable_mapping_try(relid);
 	ListCell   *lc;
 
 	if (mapping == NULL || !mapping->has_mvcc)
 		return;
-	foreach(lc, htable_foreign_tables_naming(mapping->serverid, mapping->table_name))
+	foreach(lc, declarations != NIL ? declarations : htable_foreign_tables_of_wrapper(mapping->serverid))
 	{
-		if (htable_may_get_images(relid, lfirst_oid(lc)))
-			LockRelationOid(lfirst_oid(lc), ShareLock);
+		const HtableNamingTable *other = lfirst(lc);
+
+		if (strcmp(other->table_name, mapping->table_name) == 0 && htable_may_get_images(relid, other->relid))
+			LockRelationOid(other->relid, ShareLock);
 	}
 	store_mark(relid, MARK_OF_BEGINNING);
+}
+
+void
+htable_images_begin(Oid relid)
+{
+	begin_images(relid, NIL);
 }
 
 /* Writers must not commit without images after the option is on, and readers not run on after it is off. */
@@ -68,6 +75,7 @@ htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt)
 	const ForeignServer *server = GetForeignServerByName(stmt->servername, false);
 	bool		is_on = htable_option_is_on(htable_option_given(server->options, "mvcc"));
 	List	   *relids = NIL;
+	List	   *declarations;
 	ListCell   *lc;
 
 	foreach(lc, htable_option_given(stmt->options, "mvcc") != NULL ? htable_exclusive_tables() : NIL)
@@ -78,6 +86,7 @@ htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt)
 			relids = lappend_oid(relids, table->relid);
 	}
 	list_sort(relids, list_oid_cmp);
+	declarations = relids != NIL ? htable_foreign_tables_of_wrapper(server->serverid) : NIL;
 	foreach(lc, relids)
 	{
 		Oid			relid = lfirst_oid(lc);
@@ -87,7 +96,7 @@ htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt)
 			continue;
 		LockRelationOid(relid, is_on ? ShareLock : AccessExclusiveLock);
 		if (is_on && SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)))
-			htable_images_begin(relid);
+			begin_images(relid, declarations);
 	}
 }
 
@@ -105,19 +114,19 @@ warn_of_newer_changes(const HtableMapping *mapping, bool is_standby)
 }
 
 static void
-check_marks(const HtableMapping *mapping, const HtableImageSet *rows)
+check_marks(const HtableMapping *mapping, const HtableImageSet *rows, bool warns)
 {
 	static TimestampTz warned_in = 0;
 
-	if (snapshot_precedes_mark(mapping->relid, MARK_OF_NEW_COLUMNS, rows->snapshot) &&
+	if (snapshot_precedes_mark(mapping->relid, MARK_OF_NEW_COLUMNS, rows->snapshot, true) &&
 		htable_first_image(rows, (rc_range) {.start_inclusive = true}) != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not read foreign table \"%s\" due to a concurrent change of its columns",
 						mapping->relname),
 				 errdetail("The new declaration may not fit the rows that have changed since the snapshot.")));
-	if (warned_in != GetCurrentTransactionStartTimestamp() &&
-		snapshot_precedes_mark(mapping->relid, MARK_OF_BEGINNING, rows->snapshot))
+	if (warns && warned_in != GetCurrentTransactionStartTimestamp() &&
+		snapshot_precedes_mark(mapping->relid, MARK_OF_BEGINNING, rows->snapshot, false))
 	{
 		warned_in = GetCurrentTransactionStartTimestamp();
 		warn_of_newer_changes(mapping, false);
@@ -128,22 +137,21 @@ HtableImageSet *
 htable_images_for_scan(const HtableMapping *mapping, Snapshot snapshot)
 {
 	static bool has_warned_on_standby = false;
-	bool		may_be_old = IsolationUsesXactSnapshot() && !IsParallelWorker();
+	bool		warns = IsolationUsesXactSnapshot() && !IsParallelWorker();
 	HtableImageSet *set;
 
 	if (!mapping->has_mvcc || snapshot == NULL || snapshot->snapshot_type != SNAPSHOT_MVCC)
 		return NULL;
-	if (RecoveryInProgress())
+	if (snapshot->takenDuringRecovery)
 	{
-		if (may_be_old && !has_warned_on_standby)
+		if (warns && !has_warned_on_standby)
 			warn_of_newer_changes(mapping, true);
-		has_warned_on_standby |= may_be_old;
+		has_warned_on_standby |= warns;
 		return NULL;
 	}
 	set = palloc_object(HtableImageSet);
 	*set = htable_image_set(mapping->relid, mapping->table_name, HTABLE_IMAGES_BY_KEY, snapshot);
-	if (may_be_old)
-		check_marks(mapping, set);
+	check_marks(mapping, set, warns);
 	return set;
 }
 

@@ -78,16 +78,17 @@ undo_shared(void)
 	return shared;
 }
 
-/* The name is part of the ID, so that images do not follow a foreign table to another HBase table. */
+/*
+ * The name is part of the ID, so that images do not follow a foreign table to another HBase table.  The marks of DDL
+ * have another slot than the rows, so that scans rarely search for them.
+ */
 HtableImageSet
 htable_image_set(Oid relid, const char *table_name, HtableImageKeys keys, Snapshot snapshot)
 {
 	uint32		name = hash_bytes((const unsigned char *) table_name, (int) strlen(table_name)) + keys;
+	uint32		slot = murmurhash32(MyDatabaseId) + relid + (keys == HTABLE_IMAGES_OF_DDL ? NUM_SLOTS / 2 : 0);
 
-	return (HtableImageSet) {
-		(int64) ((uint64) relid << 32 | name), &undo_shared()->slots[(murmurhash32(MyDatabaseId) + relid) % NUM_SLOTS],
-		snapshot
-	};
+	return (HtableImageSet) {(int64) ((uint64) relid << 32 | name), &undo_shared()->slots[slot % NUM_SLOTS], snapshot};
 }
 
 /* An ID so old that it has wrapped around causes at most a needless search. */
@@ -200,7 +201,8 @@ next_entry(UndoScan *scan, ScanDirection direction)
 static bool
 entry_is_seen(const UndoScan *scan)
 {
-	return !XidInMVCCSnapshot(scan->xid, scan->set->snapshot) || TransactionIdIsCurrentTransactionId(scan->xid);
+	return TransactionIdIsCurrentTransactionId(scan->xid) ? !scan->set->counts_own :
+		!XidInMVCCSnapshot(scan->xid, scan->set->snapshot);
 }
 
 /* Returns the entry's row, which is valid until the next fetch, or NULL if it is dead. */
@@ -362,7 +364,8 @@ htable_images_show_change(const HtableImageSet *set, rc_bytes key, bool only_key
 	if (!htable_images_may_exist(set) || !begin_scan(&scan, set, (rc_range) {key, key, true, true}, AccessShareLock))
 		return false;
 	while (!found && next_entry(&scan, ForwardScanDirection) && !entry_is_seen(&scan))
-		found = (tuple = fetch_image(&scan)) != NULL && TransactionIdDidCommit(scan.xid) &&
+		found = (tuple = fetch_image(&scan)) != NULL &&
+			(TransactionIdIsCurrentTransactionId(scan.xid) || TransactionIdDidCommit(scan.xid)) &&
 			(!only_keys || DatumGetBool(column_of_image(&scan, tuple, COLUMN_CHANGES_KEYS)));
 	end_scan(&scan, AccessShareLock);
 	return found;

@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
@@ -50,6 +51,9 @@ is(as_before($sum, $add), 10, '... while a newer one is kept');
 $pg->run('ALTER FOREIGN TABLE item OPTIONS (DROP mvcc)', $on);
 is(as_before($sum, $add), 20, "so it is with the server's option");
 is(as_before($sum, $off, $add, $on), 'warned: 40', 'a time without the option gives a warning');
+is(as_before('SELECT 1 FROM item LIMIT 1',
+	map {"ALTER FOREIGN TABLE item OPTIONS ($_)"} q{row_ttl '1000'}, 'DROP row_ttl'),
+	'warned: 1', '... also if expiring rows were the reason');
 is(as_before($sum, $add, q{SELECT htable_move_back('item')},
 	"SELECT htable_move('item', 'hbase', '@{[ $t->table('again') ]}')", $add), 'warned: 50',
 	'... and so does a new move');
@@ -115,6 +119,19 @@ is(as_before('SELECT m FROM doc', 'UPDATE doc SET m = 8',
 	'SQLSTATE 40001', 'a declaration that fits only the current rows fails the query');
 is(as_before('SELECT n FROM doc', 'UPDATE doc SET n = NULL', 'ALTER TABLE doc ALTER n TYPE real'), 'SQLSTATE 40001',
 	'... as does such a type');
+$pg->run('ALTER TABLE doc ADD z int DEFAULT 7');
+is(as_before('SELECT z FROM doc', 'UPDATE doc SET z = z', 'ALTER FOREIGN TABLE doc ALTER z OPTIONS (DROP missing)'),
+	'SQLSTATE 40001', '... or such options');
+is(as_before('ALTER TABLE doc ALTER z TYPE real; SELECT z FROM doc', 'UPDATE doc SET z = NULL'), 'SQLSTATE 40001',
+	"... also if the snapshot's own transaction declares them");
+$pg->run('UPDATE doc SET z = 1', <<'SQL');
+CREATE FUNCTION late() RETURNS text STABLE LANGUAGE plpgsql
+	AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN (SELECT max(z) FROM doc); END'; SELECT pg_advisory_lock(1)
+SQL
+$old->do('SELECT late()', { pg_async => PG_ASYNC });
+eventually(sub { $pg->value("SELECT pg_blocking_pids($old->{pg_pid}) <> '{}'") });
+$pg->run('UPDATE doc SET z = NULL', 'ALTER TABLE doc ALTER z TYPE real', 'SELECT pg_advisory_unlock(1)');
+is(eval { $old->pg_result; 'no error' } // $old->state, '40001', '... and in READ COMMITTED');
 my $by_tag = q{SELECT id FROM doc WHERE tag = 'x'};
 is(as_before($by_tag, q{UPDATE doc SET tag = 'z'}, 'CREATE INDEX ON doc (tag)'), 'a', 'a later index misses no row');
 
