@@ -2,7 +2,7 @@
  * move_foreign_keys.c
  *		Drops the foreign keys of a table that changes its kind, and adds them again in the form that it then needs.
  *
- * Dropping a key locks both its tables, so no row can violate it in between.
+ * Dropping a key keeps writers out of both its tables, so no row can violate it in between.
  */
 #include "table_move.h"
 
@@ -80,8 +80,7 @@ lift_constraint(HtableTableMove *move, Oid oid)
 	key->comment = GetComment(oid, ConstraintRelationId, 0);
 	if (!can_keep_key(move, key, constraint) || move->only_checks)
 		return;
-	htable_move_run_sql(move, "ALTER TABLE %s DROP CONSTRAINT %s", htable_key_table_sql(from),
-						quote_identifier(key->name));
+	htable_drop_key_constraint(key, oid);
 	move->foreign_keys = lappend(move->foreign_keys, key);
 }
 
@@ -94,7 +93,7 @@ compare_ids(const ListCell *a, const ListCell *b)
 void
 htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase)
 {
-	LOCKMODE	mode = move->only_checks ? AccessShareLock : AccessExclusiveLock;
+	LOCKMODE	mode = move->only_checks ? AccessShareLock : ShareRowExclusiveLock;
 	ListCell   *lc;
 
 	/* The names in the keys are current only once their tables are locked. */

@@ -13,10 +13,14 @@
 #include "references.h"
 
 #include "access/relation.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "catalog/objectaccess.h"
 #include "catalog/partition.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_trigger.h"
 #include "commands/comment.h"
@@ -28,6 +32,7 @@
 #include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
+#include "utils/inval.h"
 #include "utils/syscache.h"
 #include "utils/tuplestore.h"
 
@@ -290,6 +295,37 @@ htable_store_key(const HtableForeignKey *key)
 							  "INSERT OR UPDATE OR DELETE OR TRUNCATE ON t" : "INSERT OR UPDATE OR DELETE ON t", "");
 }
 
+/* ---- dropping ---- */
+
+/* Nothing can depend on a key's trigger or constraint but its other triggers, which the caller removes as well. */
+static void
+delete_object(Oid catalog_id, AttrNumber oid_column, Oid oid)
+{
+	Relation	catalog = table_open(catalog_id, RowExclusiveLock);
+	HeapTuple	tuple = get_catalog_object_by_oid(catalog, oid_column, oid);
+
+	if (tuple == NULL)
+		elog(ERROR, "could not find object %u in catalog %u", oid, catalog_id);
+	InvokeObjectDropHookArg(catalog_id, oid, 0, PERFORM_DELETION_INTERNAL);
+	CatalogTupleDelete(catalog, &tuple->t_self);
+	table_close(catalog, RowExclusiveLock);
+	(void) deleteDependencyRecordsFor(catalog_id, oid, false);
+	DeleteComments(oid, catalog_id, 0);
+}
+
+/* Only writers fire triggers, so the lock of DISABLE TRIGGER suffices.  PostgreSQL's DROP would also stop readers. */
+static void
+lock_for_drop(Oid relid)
+{
+	Relation	rel = try_relation_open(relid, ShareRowExclusiveLock);
+
+	if (rel == NULL)
+		return;
+	CheckTableNotInUse(rel, "ALTER TABLE");
+	CacheInvalidateRelcache(rel);
+	relation_close(rel, NoLock);
+}
+
 void
 htable_drop_key_triggers(const char *id)
 {
@@ -302,21 +338,25 @@ htable_drop_key_triggers(const char *id)
 		foreach(lc, htable_stored_key_triggers(InvalidOid, id))
 		{
 			Oid			relid = ((HtableStoredTrigger *) lfirst(lc))->relid;
-			Relation	rel = get_rel_relispartition(relid) == partitions ?
-				try_relation_open(relid, AccessExclusiveLock) : NULL;
 
-			if (rel == NULL)
-				continue;
-			CheckTableNotInUse(rel, "ALTER TABLE");
-			relation_close(rel, NoLock);
+			if (get_rel_relispartition(relid) == partitions)
+				lock_for_drop(relid);
 		}
 	}
 	foreach(lc, htable_stored_key_triggers(InvalidOid, id))
-	{
-		const HtableStoredTrigger *trigger = lfirst(lc);
+		delete_object(TriggerRelationId, Anum_pg_trigger_oid, ((HtableStoredTrigger *) lfirst(lc))->oid);
+	CommandCounterIncrement();
+}
 
-		if (!trigger->is_clone)
-			performDeletion(&(ObjectAddress) {TriggerRelationId, trigger->oid}, DROP_RESTRICT,
-							PERFORM_DELETION_INTERNAL);
-	}
+void
+htable_drop_key_constraint(const HtableForeignKey *key, Oid constraint)
+{
+	ListCell   *lc;
+
+	lock_for_drop(key->from.relid);
+	lock_for_drop(key->to.relid);
+	foreach(lc, htable_query_oids(constraint, "SELECT oid FROM pg_trigger WHERE tgconstraint = $1"))
+		delete_object(TriggerRelationId, Anum_pg_trigger_oid, lfirst_oid(lc));
+	delete_object(ConstraintRelationId, Anum_pg_constraint_oid, constraint);
+	CommandCounterIncrement();
 }

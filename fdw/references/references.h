@@ -61,6 +61,9 @@ extern void htable_store_key(const HtableForeignKey *key);
 extern void htable_store_key_arguments(const HtableForeignKey *key);
 extern void htable_drop_key_triggers(const char *id);
 
+/* Drops PostgreSQL's own constraint between two ordinary tables.  As with the triggers, only writers are locked out. */
+extern void htable_drop_key_constraint(const HtableForeignKey *key, Oid constraint);
+
 /* Return SQL: the qualified name of a table, an action, and what follows a constraint's name. */
 extern char *htable_key_table_sql(Oid relid);
 extern const char *htable_key_action_sql(char action);
