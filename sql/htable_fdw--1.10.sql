@@ -625,11 +625,12 @@ COMMENT ON FUNCTION htable_remove_parent(regclass) IS
   'drops a parent of htable_add_parent, and gives its name back to its partition';
 
 -- In the next two functions, the source is the table that gives up its name: the foreign table, or the parent.
+-- A concurrent move also asks for the obstacles of its local table.
 CREATE FUNCTION htable_parent_obstacles(source regclass)
 RETURNS SETOF text
 LANGUAGE sql STRICT STABLE SET search_path = pg_catalog, pg_temp AS $$
   SELECT 'It has a parent or children already.' FROM pg_inherits JOIN pg_class c ON c.oid = source
-   WHERE inhrelid = source OR (inhparent = source AND relkind = 'f')
+   WHERE inhrelid = source OR (inhparent = source AND relkind <> 'p')
   UNION ALL
   SELECT format('Its partition %s has another owner or schema.', p.oid::regclass)
     FROM pg_inherits JOIN pg_class c ON c.oid = inhparent JOIN pg_class p ON p.oid = inhrelid
@@ -641,7 +642,7 @@ LANGUAGE sql STRICT STABLE SET search_path = pg_catalog, pg_temp AS $$
   UNION ALL
   SELECT format('Its constraint %I is NOT VALID or NO INHERIT.', conname)
     FROM pg_constraint JOIN pg_class c ON c.oid = conrelid
-   WHERE conrelid = source AND relkind = 'f' AND (connoinherit OR NOT convalidated)
+   WHERE conrelid = source AND relkind <> 'p' AND contype IN ('c', 'n') AND (connoinherit OR NOT convalidated)
   UNION ALL
   SELECT format('Role %s has granted privileges on %s.', grantor::regrole, c.oid::regclass)
     FROM pg_class c, LATERAL (SELECT relacl UNION ALL SELECT attacl FROM pg_attribute
@@ -660,23 +661,30 @@ LANGUAGE sql STRICT STABLE SET search_path = pg_catalog, pg_temp AS $$
   SELECT format('It cannot carry over %s.', coalesce(pg_describe_object(v.tableoid, v.oid, 0),
                                                      pg_describe_object(classid, objid, objsubid)))
     FROM pg_class s JOIN pg_type y ON y.oid = s.reltype
-    JOIN pg_depend ON deptype <> 'i' AND (refclassid, refobjid) IN (
+    CROSS JOIN LATERAL (
            VALUES (s.tableoid, s.oid), (y.tableoid, y.oid), (y.tableoid, y.typarray)
            UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = source
            UNION ALL SELECT classid, objid FROM pg_depend
-                      WHERE classid = s.tableoid AND refclassid = classid AND refobjid = source AND deptype = 'i')
+                      WHERE classid = s.tableoid AND refclassid = classid AND refobjid = source AND deptype = 'i'
+         ) AS part (class, id)
+    JOIN pg_depend ON deptype <> 'i' AND (refclassid, refobjid) = (part.class, part.id)
     LEFT JOIN pg_rewrite r ON (r.tableoid, r.oid) = (classid, objid) AND rulename = '_RETURN'
     LEFT JOIN pg_class v ON v.oid = ev_class
    WHERE s.oid = source AND (classid, objid) NOT IN (
            SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = source AND refobjid = source
            UNION ALL SELECT tableoid, oid FROM pg_trigger WHERE tgrelid = source AND tgconstraint = 0
-           UNION ALL SELECT tableoid, oid FROM pg_statistic_ext WHERE stxrelid = source AND s.relkind = 'f'
+           UNION ALL SELECT tableoid, oid FROM pg_statistic_ext WHERE stxrelid = source AND s.relkind <> 'p'
            UNION ALL SELECT tableoid, oid FROM pg_constraint
                       WHERE conrelid IN (SELECT relid FROM pg_partition_tree(source) UNION SELECT source)
                         AND contype IN ('c', 'n', 'p', 'u')
            UNION ALL SELECT tableoid, oid FROM pg_class
                       WHERE oid = objid AND (relkind IN ('S', 'I') OR relispartition) AND refobjid = source
-                        AND deptype = 'a')
+                        AND deptype = 'a'
+           -- The move replaces indexes and foreign keys, and drops its copy.
+           UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE oid = objid AND s.relkind = 'r' AND contype = 'f'
+           UNION ALL SELECT tableoid, oid FROM pg_class
+                      WHERE oid = objid AND s.relkind = 'r'
+                        AND (relkind = 'i' OR relnamespace = 'pg_catalog'::regnamespace))
      -- A view is defined anew by the table's owner.  ONLY and tableoid would change their meaning.
      AND (v.relkind = 'v' AND v.relowner = s.relowner AND v.relpersistence <> 't' AND refobjid = source
           AND refobjsubid >= 0 AND strpos(pg_get_viewdef(v.oid), 'ONLY ' || source) = 0) IS NOT TRUE
@@ -841,6 +849,25 @@ LANGUAGE C;
 COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, text) IS
   'moves a local table to HBase while it is read and written, or resumes such a move';
 
+-- A default for "parent" would make the calls without it ambiguous.
+CREATE PROCEDURE htable_move_concurrently(local_table regclass, server text, parent boolean)
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, boolean) IS
+  'moves a local table to HBase while it is read and written, or resumes such a move';
+
+CREATE PROCEDURE htable_move_concurrently(local_table regclass, server text, table_name text, parent boolean)
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, text, boolean) IS
+  'moves a local table to HBase while it is read and written, or resumes such a move';
+
+CREATE EVENT TRIGGER htable_resolve_grant ON ddl_command_start
+  WHEN TAG IN ('GRANT', 'REVOKE')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_resolve_grant ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_resolve_grant IS 'GRANT and REVOKE may name htable_move_concurrently without arguments';
+
 CREATE PROCEDURE htable_move_abandon(local_table regclass)
 AS 'MODULE_PATHNAME'
 LANGUAGE C;
@@ -862,11 +889,22 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C VOLATILE ROWS 10;
 COMMENT ON FUNCTION htable_moves() IS 'lists the unfinished concurrent moves, with their progress';
 
+CREATE FUNCTION htable_move_blocking_pids(local_table regclass, mover integer)
+RETURNS integer[]
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_move_blocking_pids(regclass, integer) IS
+  'lists the processes whose locks conflict with a switch; called by the view htable_moves';
+
 CREATE VIEW htable_moves AS
-SELECT m.*, (SELECT pid FROM pg_catalog.pg_locks JOIN pg_catalog.pg_database d ON d.oid = database
-              WHERE locktype = 'object' AND classid = 'pg_catalog.pg_class'::regclass::oid
-                AND objid = local_table::oid AND datname = pg_catalog.current_database() LIMIT 1) AS pid
-  FROM htable_moves() m;
+SELECT m.*, pid, CASE WHEN phase OPERATOR(pg_catalog.=) 'switch' THEN htable_move_blocking_pids(local_table, pid) END
+         AS blocking_pids
+  FROM htable_moves() m LEFT JOIN LATERAL (
+    SELECT pid FROM pg_catalog.pg_locks JOIN pg_catalog.pg_database d ON d.oid = database
+     WHERE locktype OPERATOR(pg_catalog.=) 'object'
+       AND classid OPERATOR(pg_catalog.=) 'pg_catalog.pg_class'::pg_catalog.regclass::pg_catalog.oid
+       AND objid OPERATOR(pg_catalog.=) local_table::pg_catalog.oid
+       AND datname OPERATOR(pg_catalog.=) pg_catalog.current_database() LIMIT 1) AS mover ON true;
 GRANT SELECT ON htable_moves TO PUBLIC;
 COMMENT ON VIEW htable_moves IS 'lists the unfinished concurrent moves, with their progress';
 

@@ -108,13 +108,118 @@ CREATE EVENT TRIGGER htable_lock_for_mvcc ON ddl_command_end
 ALTER EVENT TRIGGER htable_lock_for_mvcc ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_lock_for_mvcc IS 'a change of a server''s option mvcc waits for its tables'' users';
 
--- If an administrator has disabled the other event triggers, this one is disabled, too.
+--
+-- Moves of tables that stay in use.
+--
+
+-- A default for "parent" would make the calls without it ambiguous.
+CREATE PROCEDURE htable_move_concurrently(local_table regclass, server text, parent boolean)
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, boolean) IS
+  'moves a local table to HBase while it is read and written, or resumes such a move';
+
+CREATE PROCEDURE htable_move_concurrently(local_table regclass, server text, table_name text, parent boolean)
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, text, boolean) IS
+  'moves a local table to HBase while it is read and written, or resumes such a move';
+
+CREATE EVENT TRIGGER htable_resolve_grant ON ddl_command_start
+  WHEN TAG IN ('GRANT', 'REVOKE')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_resolve_grant ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_resolve_grant IS 'GRANT and REVOKE may name htable_move_concurrently without arguments';
+
+CREATE FUNCTION htable_move_blocking_pids(local_table regclass, mover integer)
+RETURNS integer[]
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_move_blocking_pids(regclass, integer) IS
+  'lists the processes whose locks conflict with a switch; called by the view htable_moves';
+
+CREATE OR REPLACE VIEW htable_moves AS
+SELECT m.*, pid, CASE WHEN phase OPERATOR(pg_catalog.=) 'switch' THEN htable_move_blocking_pids(local_table, pid) END
+         AS blocking_pids
+  FROM htable_moves() m LEFT JOIN LATERAL (
+    SELECT pid FROM pg_catalog.pg_locks JOIN pg_catalog.pg_database d ON d.oid = database
+     WHERE locktype OPERATOR(pg_catalog.=) 'object'
+       AND classid OPERATOR(pg_catalog.=) 'pg_catalog.pg_class'::pg_catalog.regclass::pg_catalog.oid
+       AND objid OPERATOR(pg_catalog.=) local_table::pg_catalog.oid
+       AND datname OPERATOR(pg_catalog.=) pg_catalog.current_database() LIMIT 1) AS mover ON true;
+
+CREATE OR REPLACE FUNCTION htable_parent_obstacles(source regclass)
+RETURNS SETOF text
+LANGUAGE sql STRICT STABLE SET search_path = pg_catalog, pg_temp AS $$
+  SELECT 'It has a parent or children already.' FROM pg_inherits JOIN pg_class c ON c.oid = source
+   WHERE inhrelid = source OR (inhparent = source AND relkind <> 'p')
+  UNION ALL
+  SELECT format('Its partition %s has another owner or schema.', p.oid::regclass)
+    FROM pg_inherits JOIN pg_class c ON c.oid = inhparent JOIN pg_class p ON p.oid = inhrelid
+   WHERE inhparent = source AND c.relkind = 'p' AND (c.relowner, c.relnamespace) <> (p.relowner, p.relnamespace)
+  UNION ALL
+  SELECT 'It has row security.' FROM pg_class WHERE oid = source AND (relrowsecurity OR relforcerowsecurity)
+  UNION ALL
+  SELECT 'It has a security label.' FROM pg_seclabel WHERE classoid = 'pg_class'::regclass AND objoid = source
+  UNION ALL
+  SELECT format('Its constraint %I is NOT VALID or NO INHERIT.', conname)
+    FROM pg_constraint JOIN pg_class c ON c.oid = conrelid
+   WHERE conrelid = source AND relkind <> 'p' AND contype IN ('c', 'n') AND (connoinherit OR NOT convalidated)
+  UNION ALL
+  SELECT format('Role %s has granted privileges on %s.', grantor::regrole, c.oid::regclass)
+    FROM pg_class c, LATERAL (SELECT relacl UNION ALL SELECT attacl FROM pg_attribute
+                               WHERE attrelid = c.oid AND NOT attisdropped) AS a (acl), aclexplode(acl)
+   WHERE grantor <> relowner AND (c.oid = source OR c.oid IN (
+           SELECT objid FROM pg_depend WHERE classid = 'pg_class'::regclass AND refclassid = classid
+              AND refobjid = source AND deptype = 'i'))
+  UNION ALL
+  SELECT format('The option "indexes" of foreign table %s names it.', ftrelid::regclass)
+    FROM pg_class s JOIN pg_class c USING (relnamespace) JOIN pg_foreign_table ON ftrelid = c.oid,
+         pg_options_to_table(ftoptions), regexp_split_to_table(option_value, ',') AS member
+   WHERE s.oid = source AND option_name = 'indexes'
+     AND btrim(member) IN (s.relname::text, '"' || s.relname || '"')
+  UNION ALL
+  -- Only the dependent objects that htable_parent_statements carries over, or that may stay behind, are allowed.
+  SELECT format('It cannot carry over %s.', coalesce(pg_describe_object(v.tableoid, v.oid, 0),
+                                                     pg_describe_object(classid, objid, objsubid)))
+    FROM pg_class s JOIN pg_type y ON y.oid = s.reltype
+    CROSS JOIN LATERAL (
+           VALUES (s.tableoid, s.oid), (y.tableoid, y.oid), (y.tableoid, y.typarray)
+           UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = source
+           UNION ALL SELECT classid, objid FROM pg_depend
+                      WHERE classid = s.tableoid AND refclassid = classid AND refobjid = source AND deptype = 'i'
+         ) AS part (class, id)
+    JOIN pg_depend ON deptype <> 'i' AND (refclassid, refobjid) = (part.class, part.id)
+    LEFT JOIN pg_rewrite r ON (r.tableoid, r.oid) = (classid, objid) AND rulename = '_RETURN'
+    LEFT JOIN pg_class v ON v.oid = ev_class
+   WHERE s.oid = source AND (classid, objid) NOT IN (
+           SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = source AND refobjid = source
+           UNION ALL SELECT tableoid, oid FROM pg_trigger WHERE tgrelid = source AND tgconstraint = 0
+           UNION ALL SELECT tableoid, oid FROM pg_statistic_ext WHERE stxrelid = source AND s.relkind <> 'p'
+           UNION ALL SELECT tableoid, oid FROM pg_constraint
+                      WHERE conrelid IN (SELECT relid FROM pg_partition_tree(source) UNION SELECT source)
+                        AND contype IN ('c', 'n', 'p', 'u')
+           UNION ALL SELECT tableoid, oid FROM pg_class
+                      WHERE oid = objid AND (relkind IN ('S', 'I') OR relispartition) AND refobjid = source
+                        AND deptype = 'a'
+           -- The move replaces indexes and foreign keys, and drops its copy.
+           UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE oid = objid AND s.relkind = 'r' AND contype = 'f'
+           UNION ALL SELECT tableoid, oid FROM pg_class
+                      WHERE oid = objid AND s.relkind = 'r'
+                        AND (relkind = 'i' OR relnamespace = 'pg_catalog'::regnamespace))
+     -- A view is defined anew by the table's owner.  ONLY and tableoid would change their meaning.
+     AND (v.relkind = 'v' AND v.relowner = s.relowner AND v.relpersistence <> 't' AND refobjid = source
+          AND refobjsubid >= 0 AND strpos(pg_get_viewdef(v.oid), 'ONLY ' || source) = 0) IS NOT TRUE
+$$;
+
+-- If an administrator has disabled the other event triggers, the new ones are disabled, too.
 DO $update$
 BEGIN
   IF EXISTS (SELECT FROM pg_catalog.pg_event_trigger
     WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D') THEN
     ALTER EVENT TRIGGER htable_mark_imported_tables DISABLE;
     ALTER EVENT TRIGGER htable_lock_for_mvcc DISABLE;
+    ALTER EVENT TRIGGER htable_resolve_grant DISABLE;
   END IF;
 END
 $update$;

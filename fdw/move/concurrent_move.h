@@ -107,12 +107,21 @@ extern bool htable_move_owns_mark(const HtableMoveState *state, const char *tabl
 /* Locks of a step that must not hold up the application. */
 typedef struct HtableMoveLocks
 {
-	List	   *tables;			/* OIDs, in the order of the first attempt. */
+	Oid			relid;
 	LOCKMODE	mode;
+	bool		is_switch;		/* Also locks the related tables, and never gives up. */
+	bool		adds_parent;	/* Also locks the views and sequences that a parent takes over. */
+
+	/* OIDs, in the order of the first attempt.  Valid during one transaction. */
+	List	   *tables;
+	int			first_readable;	/* The tables from this position on are locked only against writers. */
+
 	int			failures;
 	int			overruns;		/* Those of the failures that had the locks. */
 	int64		stalled_ms;		/* The duration of all failed attempts, and that of the last. */
 	int64		last_stall_ms;
+	int			vain_waits;		/* Since the last attempt. */
+	bool		has_warned;
 } HtableMoveLocks;
 
 /*
@@ -129,18 +138,21 @@ extern void htable_move_end_procedure(Oid relid);
 extern void htable_move_waive_lock_timeout(void);
 
 /*
- * Keeps DDL and VACUUM away from a table, and with `with_related` from all that its switch must lock.  Returns these
- * tables.  It may wait long, but holds up no query.  The transaction must have no snapshot.
+ * Finds the tables, and keeps DDL and VACUUM away from them.  It may wait long, but holds up no query.  The transaction
+ * must have no snapshot.
  */
-extern List *htable_move_exclude_maintenance(Oid relid, bool with_related);
+extern void htable_move_exclude_maintenance(HtableMoveLocks *locks);
 
 /*
  * Takes the locks, and calls `work`.  If either takes too long, or if `work` returns false, everything is rolled back,
- * and the result is false.  Raises 55006 after too many failures.
+ * and the result is false.  After too many failures the switch warns, and other steps raise 55006.
  */
 extern bool htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg);
 
-/* Waits, without queuing for a lock, for the transactions that now conflict.  The transaction must be new. */
-extern void htable_move_await_lock_holders(const HtableMoveLocks *locks);
+/*
+ * Waits, without queuing for a lock, until another attempt is due.  Returns false if that is not so after some seconds.
+ * The transaction must be new.
+ */
+extern bool htable_move_await_chance(HtableMoveLocks *locks);
 
 #endif							/* HTABLE_CONCURRENT_MOVE_H */

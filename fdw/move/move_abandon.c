@@ -36,19 +36,20 @@ drop_trigger(void *relid)
 static void
 stop_logging(Oid relid)
 {
-	HtableMoveLocks locks = {.mode = AccessExclusiveLock};
+	HtableMoveLocks locks = {relid, AccessExclusiveLock};
 
 	for (;;)
 	{
 		bool		is_stopped;
 
-		locks.tables = htable_move_exclude_maintenance(relid, false);
+		htable_move_exclude_maintenance(&locks);
 		(void) htable_check_caller_owns_table(relid);
 		is_stopped = !OidIsValid(htable_move_trigger_of(relid)) || htable_move_try_locked(&locks, drop_trigger, &relid);
 		htable_procedure_commit();
 		if (is_stopped)
 			return;
-		htable_move_await_lock_holders(&locks);
+		while (!htable_move_await_chance(&locks))
+			htable_procedure_commit();
 	}
 }
 

@@ -16,6 +16,9 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_func.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -50,6 +53,7 @@ typedef struct MoveCall
 	char	   *server_name;
 	char	   *table_name;		/* As in the option table_name. */
 	const char *hbase_name;		/* As HBase has it. */
+	const char *parent_schema;	/* If the switch adds a parent, the extension's quoted schema; otherwise NULL. */
 	bool		is_verified;
 	bool		is_marked_complete;
 	bool		is_switched;
@@ -59,6 +63,7 @@ typedef struct MoveCall
 	int64		local_bytes;
 	int64		megabytes;		/* In HBase; -1 if unknown. */
 	HtableMoveLocks locks;
+	bool		awaits_chance;	/* The next attempt to switch is not due yet. */
 
 	/* Valid during a step. */
 	HtableTableMove *move;
@@ -96,6 +101,8 @@ check_table(MoveCall *call)
 	trial.only_checks = true;
 	trial.obstacles = trial.remedies = NIL;
 	htable_move_check_table(&trial);
+	if (call->parent_schema != NULL && OidIsValid(call->state.copy))
+		htable_check_future_parent(&trial, call->state.copy, call->parent_schema);
 }
 
 /* This obstacle takes a scan of the table to find, so the switch does not look for it. */
@@ -241,6 +248,8 @@ create_copy_and_log(MoveCall *call)
 					   &(ObjectAddress) {RelationRelationId, move->relid}, DEPENDENCY_AUTO);
 	htable_migrate_set_option(state->copy, 0, "exclusive", "true");
 	htable_move_set_full_scan_options(state->copy, true);
+	if (call->parent_schema != NULL)
+		htable_check_future_parent(move, state->copy, call->parent_schema);
 	htable_move_create_log(move, state->copy);
 	htable_move_take_fingerprints(state);
 	state->database = MyDatabaseId;
@@ -302,8 +311,11 @@ run_locking_step(MoveCall *call, MoveStep step, LOCKMODE mode)
 {
 	MemoryContext caller = MemoryContextSwitchTo(call->results);
 
-	call->locks.tables = htable_move_exclude_maintenance(call->state.relid, mode == AccessExclusiveLock);
+	call->locks.relid = call->state.relid;
 	call->locks.mode = mode;
+	call->locks.is_switch = mode == AccessExclusiveLock;
+	call->locks.adds_parent = call->parent_schema != NULL;
+	htable_move_exclude_maintenance(&call->locks);
 	MemoryContextSwitchTo(caller);
 	run_step(call, step);
 }
@@ -574,6 +586,8 @@ switch_tables(void *arg)
 	move->is_backed_up = htable_backup_after_switch(move->relid);
 	htable_move_report_behavior_changes(move);
 	htable_move_report_size(move, call->connection, call->local_bytes, call->megabytes);
+	if (call->parent_schema != NULL)
+		htable_add_parent_to(move->relid, NULL, call->parent_schema);
 	return true;
 }
 
@@ -589,10 +603,10 @@ attempt_switch(MoveCall *call)
 {
 	if (call->state.phase != HTABLE_MOVE_SWITCH)
 		enter_phase(call, HTABLE_MOVE_SWITCH, "locking the table briefly, to make it a foreign table");
-	run_locking_step(call, call->is_marked_complete ? try_to_switch : announce_completion, AccessExclusiveLock);
-	if (call->is_switched)
+	if (!call->awaits_chance)
+		run_locking_step(call, call->is_marked_complete ? try_to_switch : announce_completion, AccessExclusiveLock);
+	if (call->is_switched || (call->awaits_chance = !htable_move_await_chance(&call->locks)))
 		return;
-	htable_move_await_lock_holders(&call->locks);
 	if (!call->is_marked_complete)
 		run_step(call, mark_complete);
 	if (!htable_backup_covers_move(call->state.copy))
@@ -620,14 +634,12 @@ warn_of_missing_setup(MoveCall *call)
 
 /* Takes the names from the arguments, or from the move that the call resumes. */
 static void
-find_or_plan_move(MoveCall *call, FunctionCallInfo fcinfo)
+find_or_plan_move(MoveCall *call, char *given)
 {
 	Oid			relid = call->state.relid;
-	char	   *given = PG_ARGISNULL(2) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(2));
 
 	LockRelationOid(relid, AccessShareLock);
 	(void) htable_check_caller_owns_table(relid);
-	call->server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	call->table_name = given != NULL ? given : get_rel_name(relid);
 	if ((call->has_state = htable_move_load_state(relid, &call->state)))
 	{
@@ -660,8 +672,8 @@ move_table(MoveCall *call)
 	while (state->phase == HTABLE_MOVE_CREATE)
 	{
 		run_locking_step(call, try_to_start_logging, ShareRowExclusiveLock);
-		if (state->phase == HTABLE_MOVE_CREATE)
-			htable_move_await_lock_holders(&call->locks);
+		while (state->phase == HTABLE_MOVE_CREATE && !htable_move_await_chance(&call->locks))
+			htable_procedure_commit();
 	}
 	call->locks = (HtableMoveLocks) {0};
 	if (state->blocks_done < state->blocks)
@@ -696,23 +708,65 @@ move_table(MoveCall *call)
 	}
 }
 
-/* SQL procedure htable_move_concurrently(local_table, server, table_name). */
+/* The privileges of the form without `parent` govern all forms. */
+static const Oid plain_form[] = {REGCLASSOID, TEXTOID, TEXTOID};
+
+static void
+require_execute(const char *name, const Oid *types, int n, ObjectType kind)
+{
+	if (!htable_may_execute(name, types, n))
+		aclcheck_error(ACLCHECK_NO_PRIV, kind, name);
+}
+
+/* SQL procedure htable_move_concurrently(local_table, server [, table_name] [, parent]). */
 Datum
 htable_move_concurrently(PG_FUNCTION_ARGS)
 {
 	MoveCall	call = {0};
 	ErrorContextCallback context = {error_context_stack, describe_move, &call};
+	int			last = PG_NARGS() - 1;
+	bool		has_parent_argument = get_fn_expr_argtype(fcinfo->flinfo, last) == BOOLOID;
+	bool		has_name = get_fn_expr_argtype(fcinfo->flinfo, 2) == TEXTOID && !PG_ARGISNULL(2);
 
-	if (PG_ARGISNULL(1))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", "server")));
+	if (PG_ARGISNULL(1) || (has_parent_argument && PG_ARGISNULL(last)))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+						errmsg("\"%s\" must not be NULL", PG_ARGISNULL(1) ? "server" : "parent")));
 	if (!htable_may_create_index_tables())
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, "htable_move");
+	require_execute("htable_move_concurrently", plain_form, lengthof(plain_form), OBJECT_PROCEDURE);
 	call.state.relid = htable_move_begin_procedure(fcinfo, PROCEDURE_NAME);
+	call.server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
+	if (has_parent_argument && PG_GETARG_BOOL(last))
+	{
+		require_execute("htable_add_parent", (Oid[]) {REGCLASSOID, TEXTOID}, 2, OBJECT_FUNCTION);
+		call.parent_schema = htable_schema_of_function(fcinfo);
+	}
 	call.results = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw round of a move", ALLOCSET_DEFAULT_SIZES);
-	find_or_plan_move(&call, fcinfo);
+	find_or_plan_move(&call, has_name ? text_to_cstring(PG_GETARG_TEXT_PP(2)) : NULL);
 	error_context_stack = &context;
 	move_table(&call);
 	error_context_stack = context.previous;
 	htable_move_end_procedure(call.state.relid);
 	PG_RETURN_VOID();
+}
+
+void
+htable_move_resolve_grant(GrantStmt *stmt)
+{
+	ListCell   *lc;
+
+	if (stmt->targtype != ACL_TARGET_OBJECT || (stmt->objtype != OBJECT_PROCEDURE && stmt->objtype != OBJECT_ROUTINE))
+		return;
+	foreach(lc, stmt->objects)
+	{
+		ObjectWithArgs *routine = copyObject(lfirst_node(ObjectWithArgs, lc));
+
+		if (!routine->args_unspecified || strcmp(strVal(llast(routine->objname)), "htable_move_concurrently") != 0)
+			continue;
+		routine->args_unspecified = false;
+		for (size_t i = 0; i < lengthof(plain_form); i++)
+			routine->objargs = lappend(routine->objargs, makeTypeNameFromOid(plain_form[i], -1));
+		if (OidIsValid(LookupFuncWithArgs(stmt->objtype, routine, true)))
+			lfirst(lc) = routine;
+	}
 }

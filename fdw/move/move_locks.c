@@ -5,32 +5,52 @@
  * A session that queues for a lock makes all later statements wait.  So a step queues only briefly, for all its locks
  * or none, and has a deadline for its work.  After a failure it waits for the transactions that were in its way, and
  * tries again.  It never waits for long while it holds a lock.
+ *
+ * No order of locks beats writers that never rest and begin at different tables.  The switch then stops queuing, and
+ * waits for a gap, since a repeated call would verify all rows again.
  */
 #include "concurrent_move.h"
 
 #include "access/xact.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_type.h"
 #include "common/pg_prng.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
-#include "utils/fmgrprotos.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timeout.h"
 
+PG_FUNCTION_INFO_V1(htable_move_blocking_pids);
+
 /* How long the first attempts queue.  That grows by as much with each second of failed attempts. */
 #define FIRST_LOCK_TIMEOUT_MS	100
+
+/* While it holds a lock, an attempt looks for stuck holders after so long, and then after twice as long each time. */
+#define FIRST_LOOK_MS			10
 
 /* How long the work under the locks may take at first.  That doubles with every other overrun, up to the maximum. */
 #define FIRST_WORK_TIMEOUT_MS	300
 #define MAX_WORK_TIMEOUT_MS		2400
 
-/* A step gives up once its failed attempts have held up the application for this long in all. */
+/* A step stops queuing once its failed attempts have held up the application for this long in all. */
 #define MAX_STALLS_MS			30000
 
 /* The pause after a failed attempt lasts for up to this multiple of the attempt and the wait, and up to the maximum. */
 #define PAUSE_FACTOR			4
 #define MAX_PAUSE_MS			20000
+
+/* A wait for other transactions ends after this time, so that the log is applied.  The switch warns after so many. */
+#define MAX_WAIT_MS				5000
+#define VAIN_WAITS_TO_WARN		12
+
+#define GAP_POLL_MS				200
+
+/* A warning names at most so many sessions. */
+#define MAX_NAMED_SESSIONS		20
 
 /* ---- procedures ---- */
 
@@ -82,17 +102,30 @@ htable_move_end_procedure(Oid relid)
 /* ---- tables ---- */
 
 /*
- * Returns the table, its ancestors, and the tables at the other ends of its foreign keys.  Locking an ancestor makes
- * statements wait before they are planned, so that none routes a row into a partition that has changed its kind.
+ * The switch locks the table's ancestors, and the tables at the other ends of its foreign keys.  Locking an ancestor
+ * makes statements wait before they are planned, so that none routes a row into a partition that has changed its kind.
  */
-static List *
-related_tables(Oid relid)
+static void
+find_tables(HtableMoveLocks *locks)
 {
-	List	   *tables = htable_query_oids(relid, "SELECT relid::oid FROM pg_partition_ancestors($1) WITH ORDINALITY "
-										   "ORDER BY ordinality DESC");
+	Oid			relid = locks->relid;
+	List	   *tables = NIL;
 	ListCell   *lc;
 
+	locks->tables = list_make1_oid(relid);
+	locks->first_readable = 1;
+	if (!locks->is_switch)
+		return;
+	if (locks->adds_parent)
+		tables = htable_query_oids(relid, "SELECT DISTINCT c.oid FROM pg_depend "
+								   "LEFT JOIN pg_rewrite r ON (r.tableoid, r.oid) = (classid, objid) "
+								   "JOIN pg_class c ON c.oid = coalesce(ev_class, objid) "
+								   "WHERE refclassid = 'pg_class'::regclass AND refobjid = $1 "
+								   "AND (relkind = 'v' AND r.oid = objid OR relkind = 'S' AND classid = refclassid)");
+	tables = list_concat(tables, htable_query_oids(relid, "SELECT relid::oid FROM pg_partition_ancestors($1) "
+												   "WITH ORDINALITY ORDER BY ordinality DESC"));
 	tables = list_append_unique_oid(tables, relid);
+	locks->first_readable = list_length(tables);
 	tables = list_concat_unique_oid(tables, htable_query_oids(relid, "SELECT unnest(ARRAY[conrelid, confrelid]) "
 															  "FROM pg_constraint WHERE contype = 'f' "
 															  "AND $1 IN (conrelid, confrelid)"));
@@ -103,7 +136,14 @@ related_tables(Oid relid)
 		tables = list_concat_unique_oid(tables, list_make4_oid(key->from.relid, htable_key_storage(key->from.relid),
 															   key->to.relid, htable_key_storage(key->to.relid)));
 	}
-	return tables;
+	locks->tables = tables;
+}
+
+static LOCKMODE
+mode_of_table(const HtableMoveLocks *locks, int position)
+{
+	Assert(position < list_length(locks->tables) && locks->first_readable <= list_length(locks->tables));
+	return position < locks->first_readable ? locks->mode : ShareRowExclusiveLock;
 }
 
 /* Returns InvalidOid if it has locked all tables.  Otherwise it locks none, and returns one that is busy. */
@@ -125,24 +165,40 @@ try_to_exclude_maintenance(const List *tables)
  * Autovacuum yields only to a session that has waited for deadlock_timeout, which htable_move_try_locked never does.
  * A snapshot would make CREATE INDEX CONCURRENTLY wait for this session, which waits for it.
  */
-List *
-htable_move_exclude_maintenance(Oid relid, bool with_related)
+void
+htable_move_exclude_maintenance(HtableMoveLocks *locks)
 {
 	htable_move_waive_lock_timeout();
 	for (;;)
 	{
-		List	   *tables = with_related ? related_tables(relid) : list_make1_oid(relid);
-		List	   *dropped = !with_related ? NIL :
-			htable_query_oids(relid, psprintf("SELECT unnest(ARRAY[oid, nullif(reltoastrelid, 0)]) FROM pg_class "
-											  "WHERE oid IN ($1, %u)", htable_move_log_of(relid)));
-		Oid			busy = try_to_exclude_maintenance(list_concat(dropped, tables));
+		List	   *dropped = !locks->is_switch ? NIL :
+			htable_query_oids(locks->relid, psprintf("SELECT unnest(ARRAY[oid, nullif(reltoastrelid, 0)]) "
+													 "FROM pg_class WHERE oid IN ($1, %u)",
+													 htable_move_log_of(locks->relid)));
+		Oid			busy;
 
-		if (!OidIsValid(busy))
-			return tables;
+		find_tables(locks);
+		if (!OidIsValid(busy = try_to_exclude_maintenance(list_concat(dropped, locks->tables))))
+			return;
 		InvalidateCatalogSnapshot();
 		LockRelationOid(busy, ShareUpdateExclusiveLock);
 		UnlockRelationOid(busy, ShareUpdateExclusiveLock);
 	}
+}
+
+/* ---- the sessions in the way ---- */
+
+/* Returns a condition on pg_locks: the lock conflicts with one of ours.  $1 is the database. */
+static char *
+conflict_sql(const HtableMoveLocks *locks)
+{
+	const char *conflicts = "false";
+
+	for (int i = 0; i < list_length(locks->tables); i++)
+		conflicts = psprintf("%s OR relation = %u%s", conflicts, list_nth_oid(locks->tables, i),
+							 mode_of_table(locks, i) == AccessExclusiveLock ? "" :
+							 " AND mode NOT IN ('AccessShareLock', 'RowShareLock')");
+	return psprintf("database = $1 AND mode <> 'SIReadLock' AND (%s)", conflicts);
 }
 
 /*
@@ -150,17 +206,134 @@ htable_move_exclude_maintenance(Oid relid, bool with_related)
  * that has waited so long for any lock that its deadlock check might see this session's request, and end it?
  */
 static bool
-holder_is_stuck(const List *tables)
+holder_is_stuck(const HtableMoveLocks *locks)
 {
-	const char *is_ours = "false";
-
-	for (int i = 0; i < list_length(tables); i++)
-		is_ours = psprintf("%s OR relation = %u", is_ours, list_nth_oid(tables, i));
-	return htable_query(MyDatabaseId, psprintf("SELECT 1 FROM pg_locks, "
-											   "LATERAL (SELECT database = $1 AND (%s)) o (ours) "
+	return htable_query(MyDatabaseId, psprintf("SELECT 1 FROM pg_locks, LATERAL (SELECT %s) o (ours) "
 											   "GROUP BY pid HAVING bool_or(granted AND ours) AND bool_or(NOT granted "
 											   "AND (ours OR waitstart < clock_timestamp() - interval '%d ms'))",
-											   is_ours, DeadlockTimeout / 2)) != NIL;
+											   conflict_sql(locks), DeadlockTimeout / 2)) != NIL;
+}
+
+/*
+ * Returns the holders' process IDs as strings; "0" is a prepared transaction.  VACUUM does not count, since
+ * htable_move_exclude_maintenance deals with it.
+ */
+static List *
+holders_of_tables(const HtableMoveLocks *locks, int except)
+{
+	return htable_query(MyDatabaseId, psprintf("SELECT DISTINCT coalesce(pid, 0) FROM pg_locks WHERE %s AND granted "
+											   "AND mode <> 'ShareUpdateExclusiveLock' AND pid IS DISTINCT FROM %d "
+											   "ORDER BY 1", conflict_sql(locks), except));
+}
+
+static char *
+describe_holders(const HtableMoveLocks *locks)
+{
+	List	   *pids = holders_of_tables(locks, MyProcPid);
+	const char *list = NULL;
+
+	for (int i = 0; i < Min(list_length(pids), MAX_NAMED_SESSIONS); i++)
+		list = i == 0 ? linitial(pids) : psprintf("%s, %s", list, (char *) list_nth(pids, i));
+	return psprintf("The transactions on it or on related tables are long or large, and leave no gap.%s",
+					list == NULL ? "" : psprintf(" Processes in its way: %s%s.", list,
+												 list_length(pids) > MAX_NAMED_SESSIONS ? " and others" : ""));
+}
+
+/* SQL function htable_move_blocking_pids(local_table, mover). */
+Datum
+htable_move_blocking_pids(PG_FUNCTION_ARGS)
+{
+	HtableMoveLocks locks = {PG_GETARG_OID(0), AccessExclusiveLock,.is_switch = true};
+	ArrayBuildState *pids = initArrayResult(INT4OID, CurrentMemoryContext, false);
+	ListCell   *lc;
+
+	find_tables(&locks);
+	foreach(lc, holders_of_tables(&locks, PG_GETARG_INT32(1)))
+		(void) accumArrayResult(pids, Int32GetDatum(pg_strtoint32(lfirst(lc))), false, INT4OID, CurrentMemoryContext);
+	PG_RETURN_DATUM(makeArrayResult(pids, CurrentMemoryContext));
+}
+
+/* ---- attempts ---- */
+
+typedef struct TimedCall
+{
+	bool		(*run) (void *);
+	void	   *arg;
+	bool		result;
+} TimedCall;
+
+/* A timer that has just fired must raise its error in the subtransaction. */
+static bool
+run_and_stop_timer(void *arg)
+{
+	TimedCall  *call = arg;
+
+	call->result = call->run(call->arg);
+	disable_timeout(LOCK_TIMEOUT, true);
+	CHECK_FOR_INTERRUPTS();
+	return call->result;
+}
+
+/*
+ * Calls a function that starts the timer of lock_timeout, which is free while that setting is zero, and also ends the
+ * waits for HBase.  Rolls its work back and returns false if the timer fires, or if the function returns false.
+ */
+static bool
+run_timed(bool (*run) (void *), void *arg)
+{
+	TimedCall	call = {run, arg};
+	ErrorData  *error;
+
+	Assert(LockTimeout == 0);
+	error = htable_attempt(run_and_stop_timer, &call, true);
+	disable_timeout(LOCK_TIMEOUT, false);
+	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+		ReThrowError(error);
+	return error == NULL && call.result;
+}
+
+static bool
+may_queue(const HtableMoveLocks *locks)
+{
+	return locks->stalled_ms <= MAX_STALLS_MS;
+}
+
+typedef struct LockRequest
+{
+	Oid			relid;
+	LOCKMODE	mode;
+	int			timeout;
+} LockRequest;
+
+static bool
+queue_for_table(void *arg)
+{
+	const LockRequest *request = arg;
+
+	enable_timeout_after(LOCK_TIMEOUT, request->timeout);
+	LockRelationOid(request->relid, request->mode);
+	return true;
+}
+
+/* Once this session has a lock, a holder can get stuck at any moment. */
+static bool
+lock_table(const HtableMoveLocks *locks, int position, bool is_first, int64 until)
+{
+	LockRequest request = {list_nth_oid(locks->tables, position), mode_of_table(locks, position)};
+
+	if (ConditionalLockRelationOid(request.relid, request.mode))
+		return true;
+	for (int64 slice = FIRST_LOOK_MS; may_queue(locks) && (is_first || !holder_is_stuck(locks)); slice *= 2)
+	{
+		int64		left = until - htable_instant_now();
+
+		if (left <= 0)
+			break;
+		request.timeout = (int) (is_first ? left : Min(slice, left));
+		if (run_timed(queue_for_table, &request))
+			return true;
+	}
+	return false;
 }
 
 typedef struct LockedWork
@@ -169,49 +342,39 @@ typedef struct LockedWork
 	bool		(*work) (void *);
 	void	   *arg;
 	bool		has_locks;
-	bool		is_done;
 } LockedWork;
 
-/*
- * Applications lock tables in any order, so each attempt begins with another one.  The timer of lock_timeout, which is
- * free while that setting is zero, also ends the waits for HBase.
- */
+/* Applications lock tables in any order, so each attempt begins with another one. */
 static bool
 lock_and_work(void *arg)
 {
 	LockedWork *call = arg;
 	const HtableMoveLocks *locks = call->locks;
 	int			n = list_length(locks->tables);
-	int			timeout = FIRST_LOCK_TIMEOUT_MS * (1 + (int) (locks->stalled_ms / 1000));
+	int64		until = htable_instant_now() + Min(FIRST_LOCK_TIMEOUT_MS * (1 + locks->stalled_ms / 1000),
+												   Max(DeadlockTimeout / 2, FIRST_LOCK_TIMEOUT_MS));
 
-	Assert(LockTimeout == 0);
-	enable_timeout_after(LOCK_TIMEOUT, Min(timeout, Max(DeadlockTimeout / 2, FIRST_LOCK_TIMEOUT_MS)));
 	for (int i = 0; i < n; i++)
 	{
-		Oid			relid = list_nth_oid(locks->tables, (locks->failures + i) % n);
-
-		if (ConditionalLockRelationOid(relid, locks->mode))
-			continue;
-		if (i > 0 && holder_is_stuck(locks->tables))
+		if (!lock_table(locks, (locks->failures + i) % n, i == 0, until))
 			return false;
-		LockRelationOid(relid, locks->mode);
 	}
-	CHECK_FOR_INTERRUPTS();
 	call->has_locks = true;
 	enable_timeout_after(LOCK_TIMEOUT, Min(FIRST_WORK_TIMEOUT_MS << Min(locks->overruns / 2, 8), MAX_WORK_TIMEOUT_MS));
 	return call->work(call->arg);
 }
 
-/* A timer that has just fired must raise its error in the subtransaction. */
-static bool
-lock_and_work_in_time(void *arg)
+/* The operator may pause the application only after this, so the switch must then notice a gap at once. */
+static void
+warn_of_holders(HtableMoveLocks *locks)
 {
-	LockedWork *call = arg;
-
-	call->is_done = lock_and_work(call);
-	disable_timeout(LOCK_TIMEOUT, true);
-	CHECK_FOR_INTERRUPTS();
-	return call->is_done;
+	if (locks->is_switch && !locks->has_warned)
+		ereport(WARNING,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("the move of table \"%s\" finds no moment to lock it", get_rel_name(locks->relid)),
+				 errdetail_internal("%s", describe_holders(locks)),
+				 errhint("Pause or end them for a few seconds. The call keeps the copy current, and waits for that.")));
+	locks->has_warned = true;
 }
 
 bool
@@ -219,34 +382,51 @@ htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg)
 {
 	LockedWork	call = {locks, work, arg};
 	int64		began_at = htable_instant_now();
-	ErrorData  *error;
 
 	Assert(locks->tables != NIL && locks->overruns <= locks->failures);
-	if ((error = htable_attempt(lock_and_work_in_time, &call, true)) == NULL && call.is_done)
+	if (run_timed(lock_and_work, &call))
 		return true;
-	disable_timeout(LOCK_TIMEOUT, false);
-	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
-		ReThrowError(error);
 	locks->overruns += call.has_locks;
 	locks->last_stall_ms = Max(htable_instant_now() - began_at, 1);
-	if ((locks->stalled_ms += locks->last_stall_ms) > MAX_STALLS_MS)
+	locks->stalled_ms += locks->last_stall_ms;
+	locks->vain_waits = 0;
+	if (!may_queue(locks) && !locks->is_switch)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("%d attempts to lock the table for a moment have failed", locks->failures + 1),
-				 errdetail("The transactions on it or on related tables are long or large, and leave no gap."),
+				 errdetail_internal("%s", describe_holders(locks)),
 				 errhint("Pause them, and repeat the call.")));
+	if (!may_queue(locks))
+		warn_of_holders(locks);
 	if (locks->failures++ == 0)
 		ereport(NOTICE, (errmsg("waiting for a moment when the application's transactions allow a lock")));
 	return false;
 }
 
-/* The pause lets the queued statements pass.  It is random, or each attempt would meet the next transaction's start. */
-void
-htable_move_await_lock_holders(const HtableMoveLocks *locks)
+/* ---- between attempts ---- */
+
+static void
+sleep_for(double ms)
 {
-	int64		began_at = htable_instant_now();
+	InvalidateCatalogSnapshot();
+	(void) DirectFunctionCall1(pg_sleep, Float8GetDatum(ms / 1000));
+}
+
+/* Lets the queued statements pass.  The time is random, or each attempt would meet the next transaction's start. */
+static void
+pause_after_failure(HtableMoveLocks *locks, int64 waited_ms)
+{
+	if (locks->failures > 0)
+		sleep_for(pg_prng_double(&pg_global_prng_state) *
+				  Min(PAUSE_FACTOR * (locks->last_stall_ms + waited_ms), MAX_PAUSE_MS));
+	locks->last_stall_ms = 0;
+}
+
+static bool
+wait_for_current_holders(void *arg)
+{
+	const HtableMoveLocks *locks = arg;
 	List	   *tags = NIL;
-	int64		longest;
 
 	for (int i = 0; i < list_length(locks->tables); i++)
 	{
@@ -255,11 +435,59 @@ htable_move_await_lock_holders(const HtableMoveLocks *locks)
 		SET_LOCKTAG_RELATION(*tag, MyDatabaseId, list_nth_oid(locks->tables, i));
 		tags = lappend(tags, tag);
 	}
-	htable_move_waive_lock_timeout();
 	InvalidateCatalogSnapshot();
-	WaitForLockersMultiple(tags, locks->mode, false);
-	list_free_deep(tags);
-	longest = Min(PAUSE_FACTOR * (locks->last_stall_ms + htable_instant_now() - began_at), MAX_PAUSE_MS);
-	if (locks->failures > 0)
-		(void) DirectFunctionCall1(pg_sleep, Float8GetDatum(pg_prng_double(&pg_global_prng_state) * longest / 1000));
+	enable_timeout_after(LOCK_TIMEOUT, MAX_WAIT_MS);
+	WaitForLockersMultiple(list_copy_head(tags, locks->first_readable), locks->mode, false);
+	WaitForLockersMultiple(list_copy_tail(tags, locks->first_readable), ShareRowExclusiveLock, false);
+	return true;
+}
+
+static bool
+wait_for_gap(const HtableMoveLocks *locks)
+{
+	for (int waited = 0; holders_of_tables(locks, MyProcPid) != NIL; waited += GAP_POLL_MS)
+	{
+		if (waited >= MAX_WAIT_MS)
+			return false;
+		sleep_for(GAP_POLL_MS);
+	}
+	return true;
+}
+
+static bool
+await_chance(HtableMoveLocks *locks)
+{
+	int64		began_at = htable_instant_now();
+
+	find_tables(locks);
+	if (!may_queue(locks))
+	{
+		pause_after_failure(locks, 0);
+		return wait_for_gap(locks);
+	}
+	if (!run_timed(wait_for_current_holders, locks))
+	{
+		if (++locks->vain_waits >= VAIN_WAITS_TO_WARN)
+			warn_of_holders(locks);
+		return false;
+	}
+	pause_after_failure(locks, locks->has_warned && holders_of_tables(locks, MyProcPid) == NIL ? 0 :
+						htable_instant_now() - began_at);
+	return true;
+}
+
+/* The calls can go on for days, so they leave nothing in memory. */
+bool
+htable_move_await_chance(HtableMoveLocks *locks)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw wait", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	bool		is_due;
+
+	htable_move_waive_lock_timeout();
+	is_due = await_chance(locks);
+	locks->tables = NIL;
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return is_due;
 }

@@ -13,17 +13,23 @@
 #include "fdw/apply/apply.h"
 #include "fdw/plan/plan.h"
 
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_statistic.h"
 #include "commands/defrem.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
 PG_FUNCTION_INFO_V1(htable_add_parent);
 PG_FUNCTION_INFO_V1(htable_remove_parent);
 
-static const char *
-extension_schema(FunctionCallInfo fcinfo)
+const char *
+htable_schema_of_function(FunctionCallInfo fcinfo)
 {
 	return quote_identifier(get_namespace_name(get_func_namespace(fcinfo->flinfo->fn_oid)));
 }
@@ -58,25 +64,73 @@ show_indexes_on_parent(const HtableTableMove *move)
 	}
 }
 
-/* SQL function htable_add_parent(foreign_table, partition_name). */
-Datum
-htable_add_parent(PG_FUNCTION_ARGS)
+/* Joins and GROUP BY are planned with the parent's own statistics.  ANALYZE would keep the table locked for long. */
+static void
+copy_statistics_to_parent(Oid partition, Oid parent)
 {
-	HtableTableMove *move;
-	const HtableMapping *mapping;
-	const char *obstacle;
+	Relation	statistics = table_open(StatisticRelationId, RowExclusiveLock);
+	Relation	classes = table_open(RelationRelationId, RowExclusiveLock);
+	Relation	rel = table_open(partition, NoLock);
+	HeapTuple	tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(parent));
+
+	if (rel->rd_rel->reltuples > 0)
+	{
+		((Form_pg_class) GETSTRUCT(tuple))->reltuples = rel->rd_rel->reltuples;
+		((Form_pg_class) GETSTRUCT(tuple))->relpages = -1;
+		CatalogTupleUpdate(classes, &tuple->t_self, tuple);
+	}
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		Form_pg_statistic form;
+
+		tuple = SearchSysCacheCopy3(STATRELATTINH, ObjectIdGetDatum(partition), Int16GetDatum(attnum),
+									BoolGetDatum(false));
+		if (!HeapTupleIsValid(tuple))
+			continue;
+		form = (Form_pg_statistic) GETSTRUCT(tuple);
+		form->starelid = parent;
+		form->staattnum = get_attnum(parent, get_attname(partition, attnum, false));
+		form->stainherit = true;
+		CatalogTupleInsert(statistics, tuple);
+	}
+	table_close(rel, NoLock);
+	table_close(classes, RowExclusiveLock);
+	table_close(statistics, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
+static void
+find_obstacles_to_adding(HtableTableMove *move, const HtableMapping *mapping, const char *extension_schema)
+{
+	const char *obstacle = htable_why_row_key_is_no_primary_key(mapping);
+
+	if (obstacle != NULL)
+		move->obstacles = lappend(move->obstacles, pstrdup(obstacle));
+	htable_parent_find_obstacles(move, extension_schema);
+}
+
+void
+htable_check_future_parent(HtableTableMove *move, Oid copy, const char *extension_schema)
+{
+	move->obstacles = htable_move_run_sql(move, "SELECT format('Its owner lacks the privilege CREATE on schema %%s.', "
+										  "relnamespace::regnamespace) FROM pg_class WHERE oid = $1 "
+										  "AND NOT has_schema_privilege(relowner, relnamespace, 'CREATE')");
+	move->remedies = NIL;
+	find_obstacles_to_adding(move, htable_mapping_make(copy), extension_schema);
+	htable_move_raise_if_obstacles(move, psprintf("cannot give table \"%s\" a parent", move->relname));
+}
+
+void
+htable_add_parent_to(Oid relid, const char *partition_name, const char *extension_schema)
+{
+	HtableTableMove *move = htable_move_lock_and_begin(relid, "htable_add_parent()", AccessExclusiveLock);
+	const HtableMapping *mapping = htable_ddl_readable(relid);
 	const char *key_name;
 	Oid			schema;
 	bool		has_table_name;
 	List	   *key = NIL;
 
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("the foreign table must not be null")));
-	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_add_parent()", AccessExclusiveLock);
-	mapping = htable_ddl_readable(move->relid);
-	if ((obstacle = htable_why_row_key_is_no_primary_key(mapping)) != NULL)
-		move->obstacles = list_make1(pstrdup(obstacle));
-	htable_parent_find_obstacles(move, extension_schema(fcinfo));
+	find_obstacles_to_adding(move, mapping, extension_schema);
 	htable_move_raise_if_obstacles(move, psprintf("cannot add a parent to foreign table \"%s\"", move->relname));
 	htable_move_lift_foreign_keys(move, false);
 	schema = get_rel_namespace(move->relid);
@@ -87,7 +141,7 @@ htable_add_parent(PG_FUNCTION_ARGS)
 	has_table_name = htable_migrate_get_option(move->relid, 0, "table_name") != NULL;
 	if (!has_table_name)
 		htable_migrate_set_option(move->relid, 0, "table_name", move->relname);
-	hand_over_name(move, extension_schema(fcinfo), !PG_ARGISNULL(1) ? text_to_cstring(PG_GETARG_TEXT_PP(1)) :
+	hand_over_name(move, extension_schema, partition_name != NULL ? partition_name :
 				   ChooseRelationName(move->relname, NULL, "hbase", schema, false), key, key_name);
 	show_indexes_on_parent(move);
 	htable_migrate_set_option(move->relid, 0, "added_parent", has_table_name ? "true" : "table_name");
@@ -95,10 +149,18 @@ htable_add_parent(PG_FUNCTION_ARGS)
 		ereport(NOTICE, (errmsg("row triggers now get the name \"%s\" in TG_TABLE_NAME", get_rel_name(move->relid))));
 	htable_move_restore_foreign_keys(move, htable_added_parent(move->relid));
 	htable_warn_of_published_partitions(psprintf("ftrelid = %u", move->relid));
-	/* Joins and GROUP BY are planned with the parent's own statistics. */
-	if (htable_move_run_sql(move, "SELECT 1 FROM pg_class WHERE oid = $1 AND reltuples > 0") != NIL)
-		htable_move_run_sql(move, "ANALYZE %s", move->qualified);
+	copy_statistics_to_parent(relid, htable_added_parent(relid));
 	htable_move_end_call(move);
+}
+
+/* SQL function htable_add_parent(foreign_table, partition_name). */
+Datum
+htable_add_parent(PG_FUNCTION_ARGS)
+{
+	if (PG_ARGISNULL(0))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("the foreign table must not be null")));
+	htable_add_parent_to(PG_GETARG_OID(0), PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
+						 htable_schema_of_function(fcinfo));
 	PG_RETURN_VOID();
 }
 
@@ -114,10 +176,10 @@ htable_remove_parent(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s\" is not a partitioned table that has only a default partition", move->relname)));
-	htable_parent_find_obstacles(move, extension_schema(fcinfo));
+	htable_parent_find_obstacles(move, htable_schema_of_function(fcinfo));
 	htable_move_raise_if_obstacles(move, psprintf("cannot remove parent \"%s\"", move->relname));
 	htable_move_lift_foreign_keys(move, false);
-	hand_over_name(move, extension_schema(fcinfo), psprintf("htable_%u", move->relid), NIL, "");
+	hand_over_name(move, htable_schema_of_function(fcinfo), psprintf("htable_%u", move->relid), NIL, "");
 	if (htable_is_hbase_foreign_table(partition) && (added = htable_table_options(partition)->added_parent) != NULL)
 	{
 		/* A table with indexes always has a table_name. */

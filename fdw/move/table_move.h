@@ -267,6 +267,22 @@ extern void htable_move_forbid_stale_plans(Oid relid);
 extern void htable_move_reject_stale_plan(const PlannedStmt *plan);
 extern void htable_move_forget_moved_tables(void);
 
+/* ---- parent_table.c ---- */
+
+/* Returns the quoted schema of the called function, which is that of the extension. */
+extern const char *htable_schema_of_function(FunctionCallInfo fcinfo);
+
+/* Does what htable_add_parent does.  `partition_name` may be NULL. */
+extern void htable_add_parent_to(Oid relid, const char *partition_name, const char *extension_schema);
+
+/* Raises 0A000 if a local table could get no parent once it is declared like `copy`. */
+extern void htable_check_future_parent(HtableTableMove *move, Oid copy, const char *extension_schema);
+
+/* ---- move_concurrently.c ---- */
+
+/* The procedure's name is overloaded.  This lets a GRANT or REVOKE without arguments mean the form that governs all. */
+extern void htable_move_resolve_grant(GrantStmt *stmt);
+
 /* ---- move_samples.c ---- */
 
 extern BlockNumber htable_move_blocks_of(Oid relid);

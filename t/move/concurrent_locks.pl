@@ -39,10 +39,10 @@ sub move_beside
 	return join ' ', $result, map { substr result_of($_), 0, 5 } @clients[ 0 .. $#bodies ];
 }
 
-my $in_any_order = 'IF random() < 0.5 THEN PERFORM FROM t; ELSE PERFORM FROM up; END IF; PERFORM pg_sleep(0.01);'
-	. ' PERFORM FROM t, up';
+my $in_any_order = 'IF random() < 0.5 THEN PERFORM FROM t; ELSE DELETE FROM up; END IF; PERFORM pg_sleep(0.01);'
+	. ' PERFORM FROM t; DELETE FROM up';
 is(move_beside(($in_any_order) x 3), 'moved 57014 57014 57014', 'transactions may use related tables in any order');
-is(move_beside('PERFORM FROM up; PERFORM pg_sleep(0.7)'), 'moved 57014', '... or follow each other without a gap');
+is(move_beside('DELETE FROM up; PERFORM pg_sleep(0.7)'), 'moved 57014', '... or follow each other without a gap');
 is(move_beside('FOR i IN 1 .. 11 LOOP UPDATE twin SET n = n + 1; UPDATE t SET n = n + 1; END LOOP') . ' '
 	. differences($db, 't', 'twin'), 'moved 57014 0', '... or change many rows');
 
@@ -69,7 +69,7 @@ CREATE FUNCTION stall() RETURNS event_trigger LANGUAGE plpgsql
 CREATE EVENT TRIGGER stall ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION stall(); COMMIT
 SQL
 wait_for(60, sub { value($db, 'SELECT is_called FROM attempts') });
-is(state_of($db, q{SET lock_timeout = '20s'; TABLE up}) . result_of($mover), 'done', 'a slow switch is tried again');
+is(state_of($db, q{SET lock_timeout = '20s'; DELETE FROM up}) . result_of($mover), 'done', 'a slow switch is tried again');
 
 start_over();
 $mover->do(q{SET lock_timeout = '50ms'});

@@ -1,0 +1,63 @@
+# switch_in_gap.pl - a switch that gets no locks names the sessions, keeps its copy current, and ends in the first gap.
+use strict;
+use warnings;
+
+use DBD::Pg qw(:async);
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableConcurrentMove qw(await_switch differences hbase_tables result_of);
+use HTableMove qw(value);
+use HTableTest qw(wait_for);
+use Test::More;
+
+my $t = HTableTest->begin('switch_in_gap');
+my ($db, $mover, $reader, @writers) = map { $t->connect } 1 .. 11;
+$_->do(q{LOAD 'htable_fdw'; SET client_min_messages = warning}) for $db, $mover, @writers;
+my $name = $t->table('t');
+my $warnings = '';
+local $SIG{__WARN__} = sub { $warnings .= shift };
+$mover->{PrintWarn} = 1;
+hbase_tables($db, $name, 'drops');
+$db->do('CREATE TABLE up (id int PRIMARY KEY); CREATE TABLE t (id bigint PRIMARY KEY, up int REFERENCES up, n int);'
+	. ' CREATE INDEX ON t (up); INSERT INTO t SELECT g, NULL, 0 FROM generate_series(1, 3000) g;'
+	. ' CREATE TABLE twin AS TABLE t; CREATE TABLE pause ()');
+
+sub log_is_applied
+{
+	$db->do('UPDATE t SET n = n + 1; UPDATE twin SET n = n + 1');
+	return wait_for(60, sub { value($db, 'SELECT keys_waiting FROM htable_moves') == 0 });
+}
+
+sub warnings { $mover->pg_ready; return scalar(() = $warnings =~ /finds no moment to lock it/g) }
+sub blockers { return value($db, q{SELECT array_to_string(blocking_pids, ' ') FROM htable_moves}) }
+
+await_switch($reader, $mover, 't', "CALL htable_move_concurrently('t', 'hbase', '$name')");
+is(blockers(), $reader->{pg_pid}, 'the view names a long report');
+ok(log_is_applied(), '... during which the log is applied');
+
+# Each writer holds one table for long, and then wants the other.
+for my $i (0 .. $#writers)
+{
+	my ($first, $second) = $i % 2 ? qw(t up) : qw(up t);
+	$writers[$i]->do("DO \$\$ BEGIN WHILE NOT EXISTS (TABLE pause) LOOP DELETE FROM $first WHERE false;"
+		. " PERFORM pg_sleep(1 + random()); DELETE FROM $second WHERE false; COMMIT; END LOOP; END \$\$",
+		{ pg_async => PG_ASYNC });
+}
+wait_for(60, sub { split(/ /, blockers()) == @writers + 1 });
+$reader->do('COMMIT');
+ok(wait_for(900, \&warnings), 'beside writers that never rest, the switch warns');
+my %is_writer = map { $_->{pg_pid} => 1 } @writers;
+ok(scalar(grep { $is_writer{$_} } $warnings =~ /(\d+)/g), '... and names them');
+is(scalar(grep { $db->do('SELECT pg_sleep(0.02)') && value($db, "SELECT pg_blocking_pids($mover->{pg_pid}) <> '{}'") }
+	1 .. 300), 0, '... queues no more');
+ok(log_is_applied(), '... and goes on applying the log');
+
+$db->do('INSERT INTO pause DEFAULT VALUES');
+is(join(' ', map { result_of($_) } @writers, $mover), join(' ', ('done') x (@writers + 1)), 'a pause ends the move');
+is(differences($db, 't', 'twin'), 0, '... with all changes');
+is(warnings(), 1, '... after one warning');
+
+$db->do('DROP FOREIGN TABLE t');
+hbase_tables($db, $name, 'drops');
+done_testing();
