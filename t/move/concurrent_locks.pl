@@ -69,7 +69,8 @@ CREATE FUNCTION stall() RETURNS event_trigger LANGUAGE plpgsql
 CREATE EVENT TRIGGER stall ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION stall(); COMMIT
 SQL
 wait_for(60, sub { value($db, 'SELECT is_called FROM attempts') });
-is(state_of($db, q{SET lock_timeout = '20s'; DELETE FROM up}) . result_of($mover), 'done', 'a slow switch is tried again');
+is(state_of($db, q{SET lock_timeout = '20s'; DELETE FROM up}) . result_of($mover), 'done',
+	'a slow switch is tried again');
 
 start_over();
 $mover->do(q{SET lock_timeout = '50ms'});

@@ -25,7 +25,8 @@ CREATE TABLE up (id int PRIMARY KEY); CREATE TABLE kind (id int PRIMARY KEY);
 CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES up ON DELETE CASCADE, kind int REFERENCES kind,
 	boss int REFERENCES t);
 CREATE TABLE down (t int REFERENCES t DEFERRABLE INITIALLY DEFERRED); COMMENT ON CONSTRAINT t_up_fkey ON t IS 'kept';
-INSERT INTO up VALUES (1), (2); INSERT INTO kind VALUES (1); INSERT INTO t VALUES (1, 1, 1, 1); INSERT INTO down VALUES (1)
+INSERT INTO up VALUES (1), (2); INSERT INTO kind VALUES (1); INSERT INTO t VALUES (1, 1, 1, 1);
+INSERT INTO down VALUES (1)
 SQL
 my $standby = streaming_standby($pg);
 my $report = $standby->session;
@@ -46,7 +47,8 @@ sub keys_hold
 
 my $orphans = <<'SQL';
 SELECT count(*) FROM (SELECT classid, objid FROM pg_depend UNION SELECT refclassid, refobjid FROM pg_depend
-	UNION SELECT classoid, objoid FROM pg_description UNION SELECT 'pg_constraint'::regclass, tgconstraint FROM pg_trigger
+	UNION SELECT classoid, objoid FROM pg_description
+	UNION SELECT 'pg_constraint'::regclass, tgconstraint FROM pg_trigger
 ) AS used (class, id)
 WHERE class IN ('pg_trigger'::regclass, 'pg_constraint'::regclass) AND id <> 0
 	AND id NOT IN (SELECT oid FROM pg_trigger UNION SELECT oid FROM pg_constraint)
