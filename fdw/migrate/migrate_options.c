@@ -168,8 +168,10 @@ htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *
 	if (mapping->options->added_parent != NULL && migration->rel->rd_rel->relispartition)
 		check_key_of_added_parent(mapping);
 	scope = find_what_needs_verification(migration, mapping, stmt);
-	if (mapping->has_mvcc && scope.attnos != NULL)
-		htable_outdate_images(mapping->relid);
+	if (bms_overlap(scope.attnos, migration->redeclared) ||
+		htable_statement_sets_named_option(stmt, "family, key, key_prefix, salt_buckets, encoding, map_encoding, null, "
+										   "schema"))
+		htable_outdate_images(mapping);
 	if (scope.attnos == NULL && !scope.checks_row_marker && !scope.indexes)
 		return;
 	if (migration->redeclares || !verify_rows_against_options(migration->rel, mapping, &scope))

@@ -191,8 +191,8 @@ htable_migrate_any_row_matches(Relation rel, const HtableRowSearch *search)
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	/* Old versions of local rows need not satisfy new constraints either. */
-	if (mapping->has_mvcc && !reader.found && search->audit == NULL && !search->tests_constraints)
-		htable_outdate_images(mapping->relid);
+	if (!reader.found && search->audit == NULL && !search->tests_constraints)
+		htable_outdate_images(mapping);
 	return reader.found;
 }
 

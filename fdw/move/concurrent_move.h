@@ -120,8 +120,8 @@ typedef struct HtableMoveLocks
 	int			overruns;		/* Those of the failures that had the locks. */
 	int64		stalled_ms;		/* The duration of all failed attempts, and that of the last. */
 	int64		last_stall_ms;
-	int			vain_waits;		/* Since the last attempt. */
-	bool		has_warned;
+	int64		waiting_since;	/* When the first wait began, or 0. */
+	bool		has_told;		/* A notice has named the sessions in the way. */
 } HtableMoveLocks;
 
 /*

@@ -750,13 +750,16 @@ htable_move_concurrently(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
+/* The memory of an event trigger is freed before the statement runs. */
 void
 htable_move_resolve_grant(GrantStmt *stmt)
 {
+	MemoryContext caller;
 	ListCell   *lc;
 
 	if (stmt->targtype != ACL_TARGET_OBJECT || (stmt->objtype != OBJECT_PROCEDURE && stmt->objtype != OBJECT_ROUTINE))
 		return;
+	caller = MemoryContextSwitchTo(GetMemoryChunkContext(stmt));
 	foreach(lc, stmt->objects)
 	{
 		ObjectWithArgs *routine = copyObject(lfirst_node(ObjectWithArgs, lc));
@@ -769,4 +772,5 @@ htable_move_resolve_grant(GrantStmt *stmt)
 		if (OidIsValid(LookupFuncWithArgs(stmt->objtype, routine, true)))
 			lfirst(lc) = routine;
 	}
+	MemoryContextSwitchTo(caller);
 }

@@ -67,13 +67,18 @@ lift_constraint(HtableTableMove *move, Oid oid)
 	const AlterTableStmt *stmt;
 	const Constraint *constraint;
 	HtableForeignKey *key;
-	const char *sql;
+	List	   *sql;
 
 	LockRelationOid(from, AccessShareLock);
 	LockRelationOid(to, AccessShareLock);
-	sql = linitial(htable_query(oid, "SELECT format('ALTER TABLE t ADD CONSTRAINT %I %s', conname, "
-								"pg_get_constraintdef(oid)) FROM pg_constraint WHERE oid = $1"));
-	stmt = castNode(AlterTableStmt, linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT))->stmt);
+	sql = htable_query(oid, "SELECT format('ALTER TABLE t ADD CONSTRAINT %I ', conname) || pg_get_constraintdef(oid) "
+					   "FROM pg_constraint WHERE oid = $1");
+	/* That function uses the transaction's snapshot. */
+	if (sql == NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("a foreign key of table \"%s\" has been changed concurrently", move->relname)));
+	stmt = castNode(AlterTableStmt, linitial_node(RawStmt, raw_parser(linitial(sql), RAW_PARSE_DEFAULT))->stmt);
 	constraint = castNode(Constraint, linitial_node(AlterTableCmd, stmt->cmds)->def);
 	key = htable_key_of_constraint(from, to, constraint);
 	key->id = htable_new_key_id(oid);

@@ -39,13 +39,14 @@ PG_FUNCTION_INFO_V1(htable_move_blocking_pids);
 /* A step stops queuing once its failed attempts have held up the application for this long in all. */
 #define MAX_STALLS_MS			30000
 
-/* The pause after a failed attempt lasts for up to this multiple of the attempt and the wait, and up to the maximum. */
+/* The pause after a failed attempt lasts for up to this multiple of the attempt and the wait. */
 #define PAUSE_FACTOR			4
-#define MAX_PAUSE_MS			20000
 
-/* A wait for other transactions ends after this time, so that the log is applied.  The switch warns after so many. */
+/* A wait for other transactions ends after this time, so that the log is applied. */
 #define MAX_WAIT_MS				5000
-#define VAIN_WAITS_TO_WARN		12
+
+/* A switch that has waited for this long names the sessions in its way, even if it still queues. */
+#define NOTICE_AFTER_MS			60000
 
 #define GAP_POLL_MS				200
 
@@ -364,17 +365,16 @@ lock_and_work(void *arg)
 	return call->work(call->arg);
 }
 
-/* The operator may pause the application only after this, so the switch must then notice a gap at once. */
 static void
-warn_of_holders(HtableMoveLocks *locks)
+report_holders(const HtableMoveLocks *locks, int level)
 {
-	if (locks->is_switch && !locks->has_warned)
-		ereport(WARNING,
-				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("the move of table \"%s\" finds no moment to lock it", get_rel_name(locks->relid)),
-				 errdetail_internal("%s", describe_holders(locks)),
-				 errhint("Pause or end them for a few seconds. The call keeps the copy current, and waits for that.")));
-	locks->has_warned = true;
+	ereport(level,
+			(errcode(ERRCODE_OBJECT_IN_USE),
+			 level == WARNING ?
+			 errmsg("the move of table \"%s\" finds no moment to lock it", get_rel_name(locks->relid)) :
+			 errmsg("the move of table \"%s\" is still waiting to lock it", get_rel_name(locks->relid)),
+			 errdetail_internal("%s", describe_holders(locks)),
+			 errhint("Pause or end them for a few seconds. The call keeps the copy current, and waits for that.")));
 }
 
 bool
@@ -382,6 +382,7 @@ htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg)
 {
 	LockedWork	call = {locks, work, arg};
 	int64		began_at = htable_instant_now();
+	bool		has_queued = may_queue(locks);
 
 	Assert(locks->tables != NIL && locks->overruns <= locks->failures);
 	if (run_timed(lock_and_work, &call))
@@ -389,15 +390,14 @@ htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg)
 	locks->overruns += call.has_locks;
 	locks->last_stall_ms = Max(htable_instant_now() - began_at, 1);
 	locks->stalled_ms += locks->last_stall_ms;
-	locks->vain_waits = 0;
 	if (!may_queue(locks) && !locks->is_switch)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("%d attempts to lock the table for a moment have failed", locks->failures + 1),
 				 errdetail_internal("%s", describe_holders(locks)),
 				 errhint("Pause them, and repeat the call.")));
-	if (!may_queue(locks))
-		warn_of_holders(locks);
+	if (has_queued && !may_queue(locks))
+		report_holders(locks, WARNING);
 	if (locks->failures++ == 0)
 		ereport(NOTICE, (errmsg("waiting for a moment when the application's transactions allow a lock")));
 	return false;
@@ -410,16 +410,6 @@ sleep_for(double ms)
 {
 	InvalidateCatalogSnapshot();
 	(void) DirectFunctionCall1(pg_sleep, Float8GetDatum(ms / 1000));
-}
-
-/* Lets the queued statements pass.  The time is random, or each attempt would meet the next transaction's start. */
-static void
-pause_after_failure(HtableMoveLocks *locks, int64 waited_ms)
-{
-	if (locks->failures > 0)
-		sleep_for(pg_prng_double(&pg_global_prng_state) *
-				  Min(PAUSE_FACTOR * (locks->last_stall_ms + waited_ms), MAX_PAUSE_MS));
-	locks->last_stall_ms = 0;
 }
 
 static bool
@@ -443,36 +433,45 @@ wait_for_current_holders(void *arg)
 }
 
 static bool
-wait_for_gap(const HtableMoveLocks *locks)
+wait_for_gap(const HtableMoveLocks *locks, double most_ms)
 {
 	for (int waited = 0; holders_of_tables(locks, MyProcPid) != NIL; waited += GAP_POLL_MS)
 	{
-		if (waited >= MAX_WAIT_MS)
+		if (waited >= most_ms)
 			return false;
 		sleep_for(GAP_POLL_MS);
 	}
 	return true;
 }
 
+/* The pause lets the queued statements pass.  It is random, or each attempt would meet the next transaction's start. */
 static bool
 await_chance(HtableMoveLocks *locks)
 {
 	int64		began_at = htable_instant_now();
+	double		factor = locks->failures > 0 ? PAUSE_FACTOR * pg_prng_double(&pg_global_prng_state) : 0;
+	double		pause;
 
 	find_tables(locks);
-	if (!may_queue(locks))
+	if (locks->waiting_since == 0)
+		locks->waiting_since = began_at;
+	if (locks->is_switch && !locks->has_told && may_queue(locks) && began_at - locks->waiting_since > NOTICE_AFTER_MS)
 	{
-		pause_after_failure(locks, 0);
-		return wait_for_gap(locks);
+		report_holders(locks, NOTICE);
+		locks->has_told = true;
 	}
-	if (!run_timed(wait_for_current_holders, locks))
-	{
-		if (++locks->vain_waits >= VAIN_WAITS_TO_WARN)
-			warn_of_holders(locks);
+	if (may_queue(locks) && !run_timed(wait_for_current_holders, locks))
 		return false;
-	}
-	pause_after_failure(locks, locks->has_warned && holders_of_tables(locks, MyProcPid) == NIL ? 0 :
-						htable_instant_now() - began_at);
+	pause = factor * (htable_instant_now() - began_at);
+	sleep_for(factor * locks->last_stall_ms);
+	locks->last_stall_ms = 0;
+	if (!may_queue(locks))
+		return wait_for_gap(locks, MAX_WAIT_MS);
+	/* The operator may pause the application at any time now. */
+	if (locks->has_told)
+		(void) wait_for_gap(locks, pause);
+	else
+		sleep_for(pause);
 	return true;
 }
 

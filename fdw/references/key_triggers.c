@@ -302,15 +302,28 @@ static void
 delete_object(Oid catalog_id, AttrNumber oid_column, Oid oid)
 {
 	Relation	catalog = table_open(catalog_id, RowExclusiveLock);
-	HeapTuple	tuple = get_catalog_object_by_oid(catalog, oid_column, oid);
+	HeapTuple	tuple;
 
-	if (tuple == NULL)
+	LockDatabaseObject(catalog_id, oid, 0, AccessExclusiveLock);
+	if ((tuple = get_catalog_object_by_oid(catalog, oid_column, oid)) == NULL)
 		elog(ERROR, "could not find object %u in catalog %u", oid, catalog_id);
 	InvokeObjectDropHookArg(catalog_id, oid, 0, PERFORM_DELETION_INTERNAL);
 	CatalogTupleDelete(catalog, &tuple->t_self);
 	table_close(catalog, RowExclusiveLock);
 	(void) deleteDependencyRecordsFor(catalog_id, oid, false);
 	DeleteComments(oid, catalog_id, 0);
+}
+
+/*
+ * pg_dump relies on its lock to keep a table's triggers, and would omit the key without an error.  Unlike other
+ * readers, it also holds a lock on pg_depend.
+ */
+static bool
+may_be_dumped(Oid relid)
+{
+	return htable_query(relid, psprintf("SELECT 1 FROM pg_locks WHERE database = %u AND pid <> pg_backend_pid() "
+										"AND relation IN ($1, 'pg_depend'::regclass) AND mode = 'AccessShareLock' "
+										"GROUP BY pid HAVING count(DISTINCT relation) = 2", MyDatabaseId)) != NIL;
 }
 
 /* Only writers fire triggers, so the lock of DISABLE TRIGGER suffices.  PostgreSQL's DROP would also stop readers. */
@@ -321,6 +334,8 @@ lock_for_drop(Oid relid)
 
 	if (rel == NULL)
 		return;
+	if (may_be_dumped(relid))
+		LockRelationOid(relid, AccessExclusiveLock);
 	CheckTableNotInUse(rel, "ALTER TABLE");
 	CacheInvalidateRelcache(rel);
 	relation_close(rel, NoLock);

@@ -75,6 +75,9 @@ htable_images_version(const HtableImageSet *set)
 /* Returns false if the snapshot surely sees all transactions that have stored images. */
 extern bool htable_images_may_exist(const HtableImageSet *set);
 
+/* Returns false if htable_undo is missing, or surely empty. */
+extern bool htable_database_has_stored_images(void);
+
 /* Reads the first images of a range into the current memory context.  Stops after about `steps` index entries. */
 extern HtableImageBatch htable_images_read(const HtableImageSet *set, rc_range range, bool reversed, int steps);
 
@@ -140,7 +143,7 @@ extern bool htable_visit_removed_entries(const HtableImageSet *set, rc_range ran
 /* ---- undo_snapshot.c: what a snapshot means for statements and DDL ---- */
 
 /* Records that DDL relies on what it has found in the current rows, which need not be true of the images. */
-extern void htable_outdate_images(Oid relid);
+extern void htable_outdate_images(const HtableMapping *mapping);
 
 /* Records that a table gets the option "mvcc", if it does, and waits for the writers that store no images for it. */
 extern void htable_images_begin(Oid relid);

@@ -38,10 +38,12 @@ snapshot_precedes_mark(Oid relid, const char *mark, Snapshot snapshot, bool coun
 	return htable_images_show_change(&marks, htable_text_bytes(mark), false);
 }
 
+/* Images outlast the option, and count again once it is back on. */
 void
-htable_outdate_images(Oid relid)
+htable_outdate_images(const HtableMapping *mapping)
 {
-	store_mark(relid, MARK_OF_NEW_COLUMNS);
+	if (mapping->has_mvcc || (mapping->is_packed && htable_database_has_stored_images()))
+		store_mark(mapping->relid, MARK_OF_NEW_COLUMNS);
 }
 
 static void

@@ -20,6 +20,7 @@
 #include "catalog/indexing.h"
 #include "common/hashfn.h"
 #include "miscadmin.h"
+#include "storage/bufmgr.h"
 #include "storage/procarray.h"
 #include "utils/fmgroids.h"
 #include "utils/memutils.h"
@@ -110,6 +111,17 @@ open_undo_table(LOCKMODE mode)
 	if (table == NULL && (table = htable_open_extension_table(HTABLE_UNDO_TABLE, COLUMN_DATA, mode)) != NULL)
 		relid = RelationGetRelid(table);
 	return table;
+}
+
+bool
+htable_database_has_stored_images(void)
+{
+	Relation	table = open_undo_table(AccessShareLock);
+	bool		has_blocks = table != NULL && RelationGetNumberOfBlocks(table) > 0;
+
+	if (table != NULL)
+		table_close(table, AccessShareLock);
+	return has_blocks;
 }
 
 /* ---- reading ---- */

@@ -15,7 +15,7 @@ plan skip_all => 'the private server does not log in by Kerberos' if $ENV{HTABLE
 
 my $t = HTableTest->begin('related_readers', bare => 1);
 my $pg = HTableNode->new('app', autovacuum => 'off', 'htable_fdw.mirror_database' => '',
-	max_standby_streaming_delay => 0);
+	max_standby_streaming_delay => '3s');
 my ($db, $reader) = ($pg->db, $pg->session);
 my $name = $t->table('t');
 $t->make_server($db, 'hbase', move_layout => 'packed');
@@ -73,6 +73,21 @@ is($pg->value(q{SELECT count(*) FROM pg_description WHERE description = 'kept'})
 
 $reader->do('BEGIN; DELETE FROM up WHERE false');
 like($pg->refusal(q{SET LOCAL lock_timeout = 50; SELECT htable_remove_parent('t')}), qr/^55P03/, 'writers are awaited');
+$reader->do('ROLLBACK');
+
+# The lock holds the dump up between its locks and its reading of the triggers.
+$pg->run(q{SELECT htable_remove_parent('t')}, 'CREATE TABLE last ()');
+$reader->do('BEGIN; LOCK last');
+$pg->shell('pg_dump -U postgres --schema-only -f dump.sql app >/dev/null 2>&1 &');
+eventually(sub { $pg->value('SELECT count(*) FROM pg_locks WHERE NOT granted') }) or die "the dump does not wait\n";
+like($pg->refusal("SET LOCAL lock_timeout = 200; SELECT htable_$_('t')"), qr/^55P03/,
+	"htable_$_ waits for a dump, which would lose the key") for qw(add_parent move_back);
+$reader->do('ROLLBACK');
+
+$reader->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+$pg->run('CREATE TABLE late (id int PRIMARY KEY REFERENCES late)');
+is(state_of($reader, "SELECT htable_move('late', 'hbase', '${name}_late')"), '40001',
+	'a key that is newer than the snapshot fails the move');
 $reader->do('ROLLBACK');
 
 $pg->run('CREATE TABLE one (id int PRIMARY KEY); CREATE TABLE many (one int REFERENCES one INITIALLY DEFERRED)');

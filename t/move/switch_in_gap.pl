@@ -14,6 +14,7 @@ use Test::More;
 my $t = HTableTest->begin('switch_in_gap');
 my ($db, $mover, $reader, @writers) = map { $t->connect } 1 .. 11;
 $_->do(q{LOAD 'htable_fdw'; SET client_min_messages = warning}) for $db, $mover, @writers;
+$mover->do('SET client_min_messages = notice');
 my $name = $t->table('t');
 my $warnings = '';
 local $SIG{__WARN__} = sub { $warnings .= shift };
@@ -29,12 +30,23 @@ sub log_is_applied
 	return wait_for(60, sub { value($db, 'SELECT keys_waiting FROM htable_moves') == 0 });
 }
 
-sub warnings { $mover->pg_ready; return scalar(() = $warnings =~ /finds no moment to lock it/g) }
+sub warnings { $mover->pg_ready; return scalar(() = $warnings =~ /^WARNING: .* finds no moment to lock it/mg) }
 sub blockers { return value($db, q{SELECT array_to_string(blocking_pids, ' ') FROM htable_moves}) }
 
 await_switch($reader, $mover, 't', "CALL htable_move_concurrently('t', 'hbase', '$name')");
 is(blockers(), $reader->{pg_pid}, 'the view names a long report');
 ok(log_is_applied(), '... during which the log is applied');
+ok(wait_for(120, sub { !warnings() && $warnings =~ /still waiting.*\n.*in its way: $reader->{pg_pid}\./ }),
+	'... and which a notice names');
+
+# Slow attempts use up the time for which the switch may hold up the application.
+$db->do(<<'SQL');
+CREATE TABLE slow AS SELECT 1;
+CREATE FUNCTION stall() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(500) FROM public.slow; END';
+CREATE EVENT TRIGGER stall ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION stall()
+SQL
+$reader->do('COMMIT');
+ok(wait_for(900, \&warnings), 'after 30 s of failed attempts, the switch warns');
 
 # Each writer holds one table for long, and then wants the other.
 for my $i (0 .. $#writers)
@@ -44,13 +56,10 @@ for my $i (0 .. $#writers)
 		. " PERFORM pg_sleep(1 + random()); DELETE FROM $second WHERE false; COMMIT; END LOOP; END \$\$",
 		{ pg_async => PG_ASYNC });
 }
-wait_for(60, sub { split(/ /, blockers()) == @writers + 1 });
-$reader->do('COMMIT');
-ok(wait_for(900, \&warnings), 'beside writers that never rest, the switch warns');
-my %is_writer = map { $_->{pg_pid} => 1 } @writers;
-ok(scalar(grep { $is_writer{$_} } $warnings =~ /(\d+)/g), '... and names them');
+wait_for(60, sub { blockers() eq join ' ', sort { $a <=> $b } map { $_->{pg_pid} } @writers });
+$db->do('DELETE FROM slow');
 is(scalar(grep { $db->do('SELECT pg_sleep(0.02)') && value($db, "SELECT pg_blocking_pids($mover->{pg_pid}) <> '{}'") }
-	1 .. 300), 0, '... queues no more');
+	1 .. 600), 0, '... queues no more beside writers that never rest');
 ok(log_is_applied(), '... and goes on applying the log');
 
 $db->do('INSERT INTO pause DEFAULT VALUES');

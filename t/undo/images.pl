@@ -124,14 +124,19 @@ is(as_before('SELECT z FROM doc', 'UPDATE doc SET z = z', 'ALTER FOREIGN TABLE d
 	'SQLSTATE 40001', '... or such options');
 is(as_before('ALTER TABLE doc ALTER z TYPE real; SELECT z FROM doc', 'UPDATE doc SET z = NULL'), 'SQLSTATE 40001',
 	"... also if the snapshot's own transaction declares them");
-$pg->run('UPDATE doc SET z = 1', <<'SQL');
+$pg->run('UPDATE doc SET z = 1');
+is(as_before('SELECT z FROM doc', 'UPDATE doc SET z = NULL', $off, 'ALTER TABLE doc ALTER z TYPE real', $on,
+	'ALTER TABLE doc ADD y int'), 'SQLSTATE 40001', '... or if the option was off meanwhile');
+is(as_before('SELECT max(y) FROM doc', 'UPDATE doc SET y = 1',
+	q{ALTER FOREIGN TABLE doc OPTIONS (on_bad_value 'error')}), 'NULL', '... but other options do not');
+$pg->run('ALTER TABLE doc DROP z', 'ALTER TABLE doc ADD z int', 'UPDATE doc SET z = 1', <<'SQL');
 CREATE FUNCTION late() RETURNS text STABLE LANGUAGE plpgsql
 	AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN (SELECT max(z) FROM doc); END'; SELECT pg_advisory_lock(1)
 SQL
 $old->do('SELECT late()', { pg_async => PG_ASYNC });
 eventually(sub { $pg->value("SELECT pg_blocking_pids($old->{pg_pid}) <> '{}'") });
 $pg->run('UPDATE doc SET z = NULL', 'ALTER TABLE doc ALTER z TYPE real', 'SELECT pg_advisory_unlock(1)');
-is(eval { $old->pg_result; 'no error' } // $old->state, '40001', '... and in READ COMMITTED');
+is(eval { $old->pg_result; 'no error' } // $old->state, '40001', 'a statement in READ COMMITTED can fail likewise');
 my $by_tag = q{SELECT id FROM doc WHERE tag = 'x'};
 is(as_before($by_tag, q{UPDATE doc SET tag = 'z'}, 'CREATE INDEX ON doc (tag)'), 'a', 'a later index misses no row');
 

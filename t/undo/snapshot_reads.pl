@@ -28,7 +28,8 @@ my $rows = 'SELECT g, id, (g * id) % 500, id % 7, repeat(md5(id::text), 4), CASE
 sub move { my ($name) = @_; return $db->do("SELECT htable_move('$name', 'hbase', '@{[ $t->table($name) ]}')") }
 
 $db->do('SET client_min_messages = error');
-$db->do(q{ALTER SERVER hbase OPTIONS (fetch_bytes '4kB', scan_window '40kB', mvcc 'on', }
+$db->do(q{ALTER SERVER hbase OPTIONS (fetch_bytes '4kB', scan_window '40kB', }
+	. ($ENV{HTABLE_TEST_MVCC} ? 'SET' : 'ADD') . q{ mvcc 'on', }
 	. ($ENV{HTABLE_TEST_LAYOUT} ? 'SET' : 'ADD') . q{ move_layout 'packed')});
 $db->do("CREATE TABLE $_ ($columns)") for qw(plain parent), map {"${_}_twin"} @tables;
 $db->do("CREATE TABLE parted ($columns) PARTITION BY RANGE (g)");
