@@ -125,6 +125,10 @@ LANGUAGE C;
 COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, text, boolean) IS
   'moves a local table to HBase while it is read and written, or resumes such a move';
 
+-- These forms check the privileges of the first, whatever the default privileges are.
+GRANT EXECUTE ON PROCEDURE
+  htable_move_concurrently(regclass, text, boolean), htable_move_concurrently(regclass, text, text, boolean) TO PUBLIC;
+
 CREATE EVENT TRIGGER htable_resolve_grant ON ddl_command_start
   WHEN TAG IN ('GRANT', 'REVOKE')
   EXECUTE FUNCTION htable_keep_cells();
@@ -135,6 +139,7 @@ CREATE FUNCTION htable_move_blocking_pids(local_table regclass, mover integer)
 RETURNS integer[]
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
+GRANT EXECUTE ON FUNCTION htable_move_blocking_pids(regclass, integer) TO PUBLIC;
 COMMENT ON FUNCTION htable_move_blocking_pids(regclass, integer) IS
   'lists the processes whose locks conflict with a switch; called by the view htable_moves';
 

@@ -139,13 +139,13 @@ extern void htable_move_waive_lock_timeout(void);
 
 /*
  * Finds the tables, and keeps DDL and VACUUM away from them.  It may wait long, but holds up no query.  The transaction
- * must have no snapshot.
+ * must have no snapshot.  Only for the switch can it return false, after some seconds and without a lock.
  */
-extern void htable_move_exclude_maintenance(HtableMoveLocks *locks);
+extern bool htable_move_exclude_maintenance(HtableMoveLocks *locks);
 
 /*
  * Takes the locks, and calls `work`.  If either takes too long, or if `work` returns false, everything is rolled back,
- * and the result is false.  After too many failures the switch warns, and other steps raise 55006.
+ * and the result is false.  Too many failures raise 55006, but the switch only warns of those that sessions cause.
  */
 extern bool htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg);
 

@@ -42,7 +42,7 @@ stop_logging(Oid relid)
 	{
 		bool		is_stopped;
 
-		htable_move_exclude_maintenance(&locks);
+		(void) htable_move_exclude_maintenance(&locks);
 		(void) htable_check_caller_owns_table(relid);
 		is_stopped = !OidIsValid(htable_move_trigger_of(relid)) || htable_move_try_locked(&locks, drop_trigger, &relid);
 		htable_procedure_commit();

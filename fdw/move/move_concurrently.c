@@ -305,19 +305,22 @@ try_to_start_logging(MoveCall *call)
 		call->state = before;
 }
 
-/* Runs a step that tries to lock tables.  These stay in call->locks until the next round. */
-static void
+/* Runs a step that tries to lock tables.  Returns false if maintenance has kept a step of the switch from beginning. */
+static bool
 run_locking_step(MoveCall *call, MoveStep step, LOCKMODE mode)
 {
 	MemoryContext caller = MemoryContextSwitchTo(call->results);
+	bool		begins;
 
 	call->locks.relid = call->state.relid;
 	call->locks.mode = mode;
 	call->locks.is_switch = mode == AccessExclusiveLock;
 	call->locks.adds_parent = call->parent_schema != NULL;
-	htable_move_exclude_maintenance(&call->locks);
+	begins = htable_move_exclude_maintenance(&call->locks);
 	MemoryContextSwitchTo(caller);
-	run_step(call, step);
+	if (begins)
+		run_step(call, step);
+	return begins;
 }
 
 /* ---- rows and indexes ---- */
@@ -584,10 +587,13 @@ switch_tables(void *arg)
 	htable_move_trust_statistics_of_range(move);
 	htable_move_restore_foreign_keys(move, move->relid);
 	move->is_backed_up = htable_backup_after_switch(move->relid);
+	if (call->parent_schema != NULL)
+	{
+		htable_add_parent_to(*move, NULL, call->parent_schema);
+		move->qualified = htable_key_table_sql(move->relid);
+	}
 	htable_move_report_behavior_changes(move);
 	htable_move_report_size(move, call->connection, call->local_bytes, call->megabytes);
-	if (call->parent_schema != NULL)
-		htable_add_parent_to(move->relid, NULL, call->parent_schema);
 	return true;
 }
 
@@ -601,11 +607,17 @@ try_to_switch(MoveCall *call)
 static void
 attempt_switch(MoveCall *call)
 {
+	bool		has_begun = true;
+
 	if (call->state.phase != HTABLE_MOVE_SWITCH)
 		enter_phase(call, HTABLE_MOVE_SWITCH, "locking the table briefly, to make it a foreign table");
 	if (!call->awaits_chance)
-		run_locking_step(call, call->is_marked_complete ? try_to_switch : announce_completion, AccessExclusiveLock);
-	if (call->is_switched || (call->awaits_chance = !htable_move_await_chance(&call->locks)))
+		has_begun = run_locking_step(call, call->is_marked_complete ? try_to_switch : announce_completion,
+									 AccessExclusiveLock);
+	if (call->is_switched)
+		return;
+	call->awaits_chance = !htable_move_await_chance(&call->locks) && has_begun;
+	if (call->awaits_chance || !has_begun)
 		return;
 	if (!call->is_marked_complete)
 		run_step(call, mark_complete);
@@ -671,7 +683,7 @@ move_table(MoveCall *call)
 	}
 	while (state->phase == HTABLE_MOVE_CREATE)
 	{
-		run_locking_step(call, try_to_start_logging, ShareRowExclusiveLock);
+		(void) run_locking_step(call, try_to_start_logging, ShareRowExclusiveLock);
 		while (state->phase == HTABLE_MOVE_CREATE && !htable_move_await_chance(&call->locks))
 			htable_procedure_commit();
 	}
@@ -697,7 +709,7 @@ move_table(MoveCall *call)
 		else if (!call->is_verified)
 		{
 			enter_phase(call, HTABLE_MOVE_VERIFY, "comparing the rows with those in HBase");
-			run_locking_step(call, analyze_table, ShareUpdateExclusiveLock);
+			(void) run_locking_step(call, analyze_table, ShareUpdateExclusiveLock);
 			run_step(call, measure_copy);
 			run_step(call, apply_round);
 			run_step(call, verify_copy);

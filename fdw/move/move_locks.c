@@ -36,6 +36,9 @@ PG_FUNCTION_INFO_V1(htable_move_blocking_pids);
 #define FIRST_WORK_TIMEOUT_MS	300
 #define MAX_WORK_TIMEOUT_MS		2400
 
+/* No gap helps if the work itself is too slow. */
+#define MAX_OVERRUNS			30
+
 /* A step stops queuing once its failed attempts have held up the application for this long in all. */
 #define MAX_STALLS_MS			30000
 
@@ -98,6 +101,62 @@ htable_move_end_procedure(Oid relid)
 
 	(void) LockRelease(&tag, ExclusiveLock, true);
 	SPI_finish();
+}
+
+/* ---- waits with a time limit ---- */
+
+typedef struct TimedCall
+{
+	bool		(*run) (void *);
+	void	   *arg;
+	bool		result;
+} TimedCall;
+
+/* A timer that has just fired must raise its error in the subtransaction. */
+static bool
+run_and_stop_timer(void *arg)
+{
+	TimedCall  *call = arg;
+
+	call->result = call->run(call->arg);
+	disable_timeout(LOCK_TIMEOUT, true);
+	CHECK_FOR_INTERRUPTS();
+	return call->result;
+}
+
+/*
+ * Calls a function that starts the timer of lock_timeout, which is free while that setting is zero, and also ends the
+ * waits for HBase.  Rolls its work back and returns false if the timer fires, or if the function returns false.
+ */
+static bool
+run_timed(bool (*run) (void *), void *arg)
+{
+	TimedCall	call = {run, arg};
+	ErrorData  *error;
+
+	Assert(LockTimeout == 0);
+	error = htable_attempt(run_and_stop_timer, &call, true);
+	disable_timeout(LOCK_TIMEOUT, false);
+	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+		ReThrowError(error);
+	return error == NULL && call.result;
+}
+
+typedef struct LockRequest
+{
+	Oid			relid;
+	LOCKMODE	mode;
+	int			timeout;
+} LockRequest;
+
+static bool
+queue_for_table(void *arg)
+{
+	const LockRequest *request = arg;
+
+	enable_timeout_after(LOCK_TIMEOUT, request->timeout);
+	LockRelationOid(request->relid, request->mode);
+	return true;
 }
 
 /* ---- tables ---- */
@@ -166,7 +225,7 @@ try_to_exclude_maintenance(const List *tables)
  * Autovacuum yields only to a session that has waited for deadlock_timeout, which htable_move_try_locked never does.
  * A snapshot would make CREATE INDEX CONCURRENTLY wait for this session, which waits for it.
  */
-void
+bool
 htable_move_exclude_maintenance(HtableMoveLocks *locks)
 {
 	htable_move_waive_lock_timeout();
@@ -180,9 +239,14 @@ htable_move_exclude_maintenance(HtableMoveLocks *locks)
 
 		find_tables(locks);
 		if (!OidIsValid(busy = try_to_exclude_maintenance(list_concat(dropped, locks->tables))))
-			return;
+			return true;
 		InvalidateCatalogSnapshot();
-		LockRelationOid(busy, ShareUpdateExclusiveLock);
+		if (!locks->is_switch)
+			LockRelationOid(busy, ShareUpdateExclusiveLock);
+		else if (!run_timed(queue_for_table, &(LockRequest) {
+			busy, ShareUpdateExclusiveLock, Min(DeadlockTimeout, INT_MAX - MAX_WAIT_MS) + MAX_WAIT_MS
+		}))
+			return false;
 		UnlockRelationOid(busy, ShareUpdateExclusiveLock);
 	}
 }
@@ -215,29 +279,33 @@ holder_is_stuck(const HtableMoveLocks *locks)
 											   conflict_sql(locks), DeadlockTimeout / 2)) != NIL;
 }
 
-/*
- * Returns the holders' process IDs as strings; "0" is a prepared transaction.  VACUUM does not count, since
- * htable_move_exclude_maintenance deals with it.
- */
+/* The kinds of holders.  htable_move_exclude_maintenance deals with VACUUM and its like. */
+#define ALL_HOLDERS		"true"
+#define MAINTENANCE		"mode = 'ShareUpdateExclusiveLock'"
+#define APPLICATION		"NOT " MAINTENANCE
+
+/* Returns the holders' process IDs as strings; "0" is a prepared transaction. */
 static List *
-holders_of_tables(const HtableMoveLocks *locks, int except)
+holders_of_tables(const HtableMoveLocks *locks, const char *kind, int except)
 {
 	return htable_query(MyDatabaseId, psprintf("SELECT DISTINCT coalesce(pid, 0) FROM pg_locks WHERE %s AND granted "
-											   "AND mode <> 'ShareUpdateExclusiveLock' AND pid IS DISTINCT FROM %d "
-											   "ORDER BY 1", conflict_sql(locks), except));
+											   "AND %s AND pid IS DISTINCT FROM %d ORDER BY 1",
+											   conflict_sql(locks), kind, except));
 }
 
 static char *
 describe_holders(const HtableMoveLocks *locks)
 {
-	List	   *pids = holders_of_tables(locks, MyProcPid);
+	List	   *pids = holders_of_tables(locks, ALL_HOLDERS, MyProcPid);
 	const char *list = NULL;
 
 	for (int i = 0; i < Min(list_length(pids), MAX_NAMED_SESSIONS); i++)
 		list = i == 0 ? linitial(pids) : psprintf("%s, %s", list, (char *) list_nth(pids, i));
-	return psprintf("The transactions on it or on related tables are long or large, and leave no gap.%s",
-					list == NULL ? "" : psprintf(" Processes in its way: %s%s.", list,
-												 list_length(pids) > MAX_NAMED_SESSIONS ? " and others" : ""));
+	if (list == NULL)
+		return psprintf("No session is in its way now. %d attempts have got their locks, but have not ended in time.",
+						locks->overruns);
+	return psprintf("The transactions on it or on related tables are long or large, and leave no gap. "
+					"Processes in its way: %s%s.", list, list_length(pids) > MAX_NAMED_SESSIONS ? " and others" : "");
 }
 
 /* SQL function htable_move_blocking_pids(local_table, mover). */
@@ -249,71 +317,17 @@ htable_move_blocking_pids(PG_FUNCTION_ARGS)
 	ListCell   *lc;
 
 	find_tables(&locks);
-	foreach(lc, holders_of_tables(&locks, PG_GETARG_INT32(1)))
+	foreach(lc, holders_of_tables(&locks, ALL_HOLDERS, PG_GETARG_INT32(1)))
 		(void) accumArrayResult(pids, Int32GetDatum(pg_strtoint32(lfirst(lc))), false, INT4OID, CurrentMemoryContext);
 	PG_RETURN_DATUM(makeArrayResult(pids, CurrentMemoryContext));
 }
 
 /* ---- attempts ---- */
 
-typedef struct TimedCall
-{
-	bool		(*run) (void *);
-	void	   *arg;
-	bool		result;
-} TimedCall;
-
-/* A timer that has just fired must raise its error in the subtransaction. */
-static bool
-run_and_stop_timer(void *arg)
-{
-	TimedCall  *call = arg;
-
-	call->result = call->run(call->arg);
-	disable_timeout(LOCK_TIMEOUT, true);
-	CHECK_FOR_INTERRUPTS();
-	return call->result;
-}
-
-/*
- * Calls a function that starts the timer of lock_timeout, which is free while that setting is zero, and also ends the
- * waits for HBase.  Rolls its work back and returns false if the timer fires, or if the function returns false.
- */
-static bool
-run_timed(bool (*run) (void *), void *arg)
-{
-	TimedCall	call = {run, arg};
-	ErrorData  *error;
-
-	Assert(LockTimeout == 0);
-	error = htable_attempt(run_and_stop_timer, &call, true);
-	disable_timeout(LOCK_TIMEOUT, false);
-	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
-		ReThrowError(error);
-	return error == NULL && call.result;
-}
-
 static bool
 may_queue(const HtableMoveLocks *locks)
 {
 	return locks->stalled_ms <= MAX_STALLS_MS;
-}
-
-typedef struct LockRequest
-{
-	Oid			relid;
-	LOCKMODE	mode;
-	int			timeout;
-} LockRequest;
-
-static bool
-queue_for_table(void *arg)
-{
-	const LockRequest *request = arg;
-
-	enable_timeout_after(LOCK_TIMEOUT, request->timeout);
-	LockRelationOid(request->relid, request->mode);
-	return true;
 }
 
 /* Once this session has a lock, a holder can get stuck at any moment. */
@@ -390,6 +404,13 @@ htable_move_try_locked(HtableMoveLocks *locks, bool (*work) (void *), void *arg)
 	locks->overruns += call.has_locks;
 	locks->last_stall_ms = Max(htable_instant_now() - began_at, 1);
 	locks->stalled_ms += locks->last_stall_ms;
+	if (locks->overruns >= MAX_OVERRUNS && !may_queue(locks))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("%d attempts have got their locks, but have not ended in time", locks->overruns),
+				 errdetail("The work under the locks may take at most %d ms.", MAX_WORK_TIMEOUT_MS),
+				 errhint("Check that HBase and the event triggers are fast. "
+						 "If the table has many views, repeat the call without the argument \"parent\".")));
 	if (!may_queue(locks) && !locks->is_switch)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
@@ -435,7 +456,7 @@ wait_for_current_holders(void *arg)
 static bool
 wait_for_gap(const HtableMoveLocks *locks, double most_ms)
 {
-	for (int waited = 0; holders_of_tables(locks, MyProcPid) != NIL; waited += GAP_POLL_MS)
+	for (int waited = 0; holders_of_tables(locks, APPLICATION, MyProcPid) != NIL; waited += GAP_POLL_MS)
 	{
 		if (waited >= most_ms)
 			return false;
@@ -455,13 +476,13 @@ await_chance(HtableMoveLocks *locks)
 	find_tables(locks);
 	if (locks->waiting_since == 0)
 		locks->waiting_since = began_at;
-	if (locks->is_switch && !locks->has_told && may_queue(locks) && began_at - locks->waiting_since > NOTICE_AFTER_MS)
+	if (locks->is_switch && !locks->has_told && began_at - locks->waiting_since > NOTICE_AFTER_MS)
 	{
 		report_holders(locks, NOTICE);
 		locks->has_told = true;
 	}
 	if (may_queue(locks) && !run_timed(wait_for_current_holders, locks))
-		return false;
+		return holders_of_tables(locks, MAINTENANCE, MyProcPid) != NIL;
 	pause = factor * (htable_instant_now() - began_at);
 	sleep_for(factor * locks->last_stall_ms);
 	locks->last_stall_ms = 0;

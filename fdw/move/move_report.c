@@ -68,7 +68,8 @@ warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *c
 static void
 warn_if_key_cannot_widen(const HtableTableMove *move, const HtableColumn *column)
 {
-	List	   *in_parent = !get_rel_relispartition(move->relid) ? NIL :
+	List	   *in_parent = !get_rel_relispartition(move->relid) || htable_table_options(move->relid)->added_parent ?
+		NIL :
 		htable_move_run_sql(move, "SELECT attnum = ANY (partattrs) FROM pg_inherits "
 							"JOIN pg_partitioned_table ON partrelid = inhparent "
 							"JOIN pg_attribute ON attrelid = inhparent AND attname = %s WHERE inhrelid = $1 "

@@ -109,27 +109,40 @@ find_obstacles_to_adding(HtableTableMove *move, const HtableMapping *mapping, co
 	htable_parent_find_obstacles(move, extension_schema);
 }
 
+/* Why the statements that add a parent would fail.  The query runs as the table's owner. */
+static const char *const failures_of_statements =
+"SELECT DISTINCT format('Its owner lacks the privilege CREATE on schema %s.', relnamespace::regnamespace) "
+"FROM pg_class WHERE NOT has_schema_privilege(relnamespace, 'CREATE') AND (oid = $1 OR oid IN ("
+"  SELECT ev_class FROM pg_depend JOIN pg_rewrite r ON (r.tableoid, r.oid) = (classid, objid) "
+"  WHERE refclassid = 'pg_class'::regclass AND refobjid = $1)) "
+"UNION ALL SELECT format('Its owner may not use the function of trigger %I.', tgname) "
+"FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid WHERE tgrelid = $1 AND NOT tgisinternal "
+"AND NOT starts_with(tgname, '" HTABLE_KEY_TRIGGER_PREFIX "') "
+"AND NOT (has_schema_privilege(pronamespace, 'USAGE') AND has_function_privilege(p.oid, 'EXECUTE')) "
+"UNION ALL SELECT 'Its primary key has only generated columns.' FROM pg_index JOIN pg_attribute "
+"ON attrelid = indrelid AND attnum = ANY (indkey) WHERE indrelid = $1 AND indisprimary "
+"HAVING bool_and(attgenerated <> '')";
+
 void
 htable_check_future_parent(HtableTableMove *move, Oid copy, const char *extension_schema)
 {
-	move->obstacles = htable_move_run_sql(move, "SELECT format('Its owner lacks the privilege CREATE on schema %%s.', "
-										  "relnamespace::regnamespace) FROM pg_class WHERE oid = $1 "
-										  "AND NOT has_schema_privilege(relowner, relnamespace, 'CREATE')");
+	move->obstacles = htable_move_run_sql(move, "%s", failures_of_statements);
 	move->remedies = NIL;
 	find_obstacles_to_adding(move, htable_mapping_make(copy), extension_schema);
 	htable_move_raise_if_obstacles(move, psprintf("cannot give table \"%s\" a parent", move->relname));
 }
 
 void
-htable_add_parent_to(Oid relid, const char *partition_name, const char *extension_schema)
+htable_add_parent_to(HtableTableMove call, const char *partition_name, const char *extension_schema)
 {
-	HtableTableMove *move = htable_move_lock_and_begin(relid, "htable_add_parent()", AccessExclusiveLock);
-	const HtableMapping *mapping = htable_ddl_readable(relid);
+	HtableTableMove *move = &call;
+	const HtableMapping *mapping = htable_ddl_readable(move->relid);
 	const char *key_name;
 	Oid			schema;
 	bool		has_table_name;
 	List	   *key = NIL;
 
+	move->foreign_keys = NIL;
 	find_obstacles_to_adding(move, mapping, extension_schema);
 	htable_move_raise_if_obstacles(move, psprintf("cannot add a parent to foreign table \"%s\"", move->relname));
 	htable_move_lift_foreign_keys(move, false);
@@ -149,18 +162,21 @@ htable_add_parent_to(Oid relid, const char *partition_name, const char *extensio
 		ereport(NOTICE, (errmsg("row triggers now get the name \"%s\" in TG_TABLE_NAME", get_rel_name(move->relid))));
 	htable_move_restore_foreign_keys(move, htable_added_parent(move->relid));
 	htable_warn_of_published_partitions(psprintf("ftrelid = %u", move->relid));
-	copy_statistics_to_parent(relid, htable_added_parent(relid));
-	htable_move_end_call(move);
+	copy_statistics_to_parent(move->relid, htable_added_parent(move->relid));
 }
 
 /* SQL function htable_add_parent(foreign_table, partition_name). */
 Datum
 htable_add_parent(PG_FUNCTION_ARGS)
 {
+	HtableTableMove *move;
+
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("the foreign table must not be null")));
-	htable_add_parent_to(PG_GETARG_OID(0), PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
+	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_add_parent()", AccessExclusiveLock);
+	htable_add_parent_to(*move, PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
 						 htable_schema_of_function(fcinfo));
+	htable_move_end_call(move);
 	PG_RETURN_VOID();
 }
 

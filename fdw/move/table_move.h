@@ -272,8 +272,8 @@ extern void htable_move_forget_moved_tables(void);
 /* Returns the quoted schema of the called function, which is that of the extension. */
 extern const char *htable_schema_of_function(FunctionCallInfo fcinfo);
 
-/* Does what htable_add_parent does.  `partition_name` may be NULL. */
-extern void htable_add_parent_to(Oid relid, const char *partition_name, const char *extension_schema);
+/* Does what htable_add_parent does, within a call that has locked the table.  `partition_name` may be NULL. */
+extern void htable_add_parent_to(HtableTableMove call, const char *partition_name, const char *extension_schema);
 
 /* Raises 0A000 if a local table could get no parent once it is declared like `copy`. */
 extern void htable_check_future_parent(HtableTableMove *move, Oid copy, const char *extension_schema);

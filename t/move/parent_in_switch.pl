@@ -32,7 +32,11 @@ INSERT INTO t (up, n) SELECT 1, g % 4 FROM generate_series(1, 100) g; @_
 SQL
 }
 
-start_over('CREATE TABLE counted (n int); INSERT INTO counted VALUES (1)');
+start_over(<<'SQL');
+CREATE TABLE counted (n int); INSERT INTO counted VALUES (1); CREATE TABLE audit ();
+CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit DEFAULT VALUES; END';
+CREATE EVENT TRIGGER audit ON ddl_command_end WHEN TAG IN ('CREATE VIEW') EXECUTE FUNCTION audit()
+SQL
 my @bodies = ('PERFORM id, note FROM t WHERE id = 7 GROUP BY id; LOCK t IN ROW SHARE MODE',
 	'INSERT INTO t VALUES (1) ON CONFLICT ON CONSTRAINT t_pkey DO UPDATE SET n = t.n + 1; UPDATE counted SET n = n + 1',
 	q{PERFORM nextval('t_ticket_seq'); PERFORM pg_sleep(0.01); INSERT INTO v (up) VALUES (1)});
@@ -49,6 +53,7 @@ is(value($db, 'SELECT n FROM t WHERE id = 1'), value($db, 'TABLE counted'), '...
 is(state_of($db, 'INSERT INTO down VALUES (0)'), '23503', 'the foreign keys hold');
 
 for my $obstacle ('ALTER TABLE t ADD CHECK (n < 9) NOT VALID', 'CREATE MATERIALIZED VIEW m AS TABLE t',
+	'DROP TABLE t CASCADE; CREATE TABLE t (n int, id int GENERATED ALWAYS AS (n) STORED PRIMARY KEY)',
 	'CREATE TABLE whole (LIKE t) PARTITION BY RANGE (id); ALTER TABLE t DROP CONSTRAINT t_up_fkey,'
 	. ' ALTER id DROP IDENTITY; DROP TABLE down; ALTER TABLE whole ATTACH PARTITION t DEFAULT')
 {
@@ -87,10 +92,15 @@ for my $procedure ('PROCEDURE htable_move_concurrently', 'ROUTINE public.htable_
 	$db->do("GRANT EXECUTE ON $procedure TO PUBLIC");
 }
 like(messages_of($mover, $call), qr/lacks the privilege CREATE on schema s/, '... and CREATE on the schema');
-$db->do("GRANT CREATE ON SCHEMA s TO $role");
+$db->do("GRANT CREATE ON SCHEMA s TO $role; CREATE SCHEMA closed; ALTER VIEW v SET SCHEMA closed;"
+	. q{ CREATE FUNCTION closed.f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';}
+	. ' CREATE TRIGGER f AFTER INSERT ON t EXECUTE FUNCTION closed.f()');
+like(messages_of($mover, $call), qr/CREATE on schema closed.*function of trigger f/s, '... and on what is handed over');
+$db->do("GRANT ALL ON SCHEMA closed TO $role");
 is(state_of($mover, $call) . value($db, $kind), 'p', '... which suffice');
 
 $mover->disconnect;
-$db->do("DROP SCHEMA s CASCADE; DROP USER MAPPING FOR $role SERVER hbase; DROP OWNED BY $role; DROP ROLE $role");
+$db->do("DROP SCHEMA s, closed CASCADE; DROP USER MAPPING FOR $role SERVER hbase");
+$db->do("DROP OWNED BY $role; DROP ROLE $role");
 hbase_tables($db, $name, 'drops');
 done_testing();

@@ -39,13 +39,18 @@ ok(log_is_applied(), '... during which the log is applied');
 ok(wait_for(120, sub { !warnings() && $warnings =~ /still waiting.*\n.*in its way: $reader->{pg_pid}\./ }),
 	'... and which a notice names');
 
+$writers[0]->do('BEGIN; ANALYZE up');
+$reader->do('COMMIT');
+is(blockers(), $writers[0]{pg_pid}, 'the view names maintenance of a related table');
+ok(log_is_applied() && log_is_applied(), '... during which the log is applied as well');
+
 # Slow attempts use up the time for which the switch may hold up the application.
 $db->do(<<'SQL');
 CREATE TABLE slow AS SELECT 1;
 CREATE FUNCTION stall() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(500) FROM public.slow; END';
 CREATE EVENT TRIGGER stall ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION stall()
 SQL
-$reader->do('COMMIT');
+$writers[0]->do('COMMIT');
 ok(wait_for(900, \&warnings), 'after 30 s of failed attempts, the switch warns');
 
 # Each writer holds one table for long, and then wants the other.
