@@ -112,22 +112,16 @@ COMMENT ON EVENT TRIGGER htable_lock_for_mvcc IS 'a change of a server''s option
 -- Moves of tables that stay in use.
 --
 
--- A default for "parent" would make the calls without it ambiguous.
-CREATE PROCEDURE htable_move_concurrently(local_table regclass, server text, parent boolean)
+-- The type of "server" makes a call without "parent" prefer the other form, so that it is not ambiguous.
+CREATE PROCEDURE htable_move_concurrently(
+  local_table regclass, server name, table_name text DEFAULT NULL, parent boolean DEFAULT false)
 AS 'MODULE_PATHNAME'
 LANGUAGE C;
-COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, boolean) IS
+COMMENT ON PROCEDURE htable_move_concurrently(regclass, name, text, boolean) IS
   'moves a local table to HBase while it is read and written, or resumes such a move';
 
-CREATE PROCEDURE htable_move_concurrently(local_table regclass, server text, table_name text, parent boolean)
-AS 'MODULE_PATHNAME'
-LANGUAGE C;
-COMMENT ON PROCEDURE htable_move_concurrently(regclass, text, text, boolean) IS
-  'moves a local table to HBase while it is read and written, or resumes such a move';
-
--- These forms check the privileges of the first, whatever the default privileges are.
-GRANT EXECUTE ON PROCEDURE
-  htable_move_concurrently(regclass, text, boolean), htable_move_concurrently(regclass, text, text, boolean) TO PUBLIC;
+-- This form checks the privileges of the other, whatever the default privileges are.
+GRANT EXECUTE ON PROCEDURE htable_move_concurrently(regclass, name, text, boolean) TO PUBLIC;
 
 CREATE EVENT TRIGGER htable_resolve_grant ON ddl_command_start
   WHEN TAG IN ('GRANT', 'REVOKE')

@@ -720,7 +720,7 @@ move_table(MoveCall *call)
 	}
 }
 
-/* The privileges of the form without `parent` govern all forms. */
+/* The privileges of the form without `parent` govern both forms. */
 static const Oid plain_form[] = {REGCLASSOID, TEXTOID, TEXTOID};
 
 static void
@@ -730,31 +730,29 @@ require_execute(const char *name, const Oid *types, int n, ObjectType kind)
 		aclcheck_error(ACLCHECK_NO_PRIV, kind, name);
 }
 
-/* SQL procedure htable_move_concurrently(local_table, server [, table_name] [, parent]). */
+/* SQL procedure htable_move_concurrently(local_table, server, table_name [, parent]). */
 Datum
 htable_move_concurrently(PG_FUNCTION_ARGS)
 {
 	MoveCall	call = {0};
 	ErrorContextCallback context = {error_context_stack, describe_move, &call};
-	int			last = PG_NARGS() - 1;
-	bool		has_parent_argument = get_fn_expr_argtype(fcinfo->flinfo, last) == BOOLOID;
-	bool		has_name = get_fn_expr_argtype(fcinfo->flinfo, 2) == TEXTOID && !PG_ARGISNULL(2);
+	bool		has_parent_argument = PG_NARGS() > lengthof(plain_form);
 
-	if (PG_ARGISNULL(1) || (has_parent_argument && PG_ARGISNULL(last)))
+	if (PG_ARGISNULL(1) || (has_parent_argument && PG_ARGISNULL(3)))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 						errmsg("\"%s\" must not be NULL", PG_ARGISNULL(1) ? "server" : "parent")));
 	if (!htable_may_create_index_tables())
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, "htable_move");
 	require_execute("htable_move_concurrently", plain_form, lengthof(plain_form), OBJECT_PROCEDURE);
 	call.state.relid = htable_move_begin_procedure(fcinfo, PROCEDURE_NAME);
-	call.server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
-	if (has_parent_argument && PG_GETARG_BOOL(last))
+	call.server_name = has_parent_argument ? NameStr(*PG_GETARG_NAME(1)) : text_to_cstring(PG_GETARG_TEXT_PP(1));
+	if (has_parent_argument && PG_GETARG_BOOL(3))
 	{
 		require_execute("htable_add_parent", (Oid[]) {REGCLASSOID, TEXTOID}, 2, OBJECT_FUNCTION);
 		call.parent_schema = htable_schema_of_function(fcinfo);
 	}
 	call.results = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw round of a move", ALLOCSET_DEFAULT_SIZES);
-	find_or_plan_move(&call, has_name ? text_to_cstring(PG_GETARG_TEXT_PP(2)) : NULL);
+	find_or_plan_move(&call, PG_ARGISNULL(2) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	error_context_stack = &context;
 	move_table(&call);
 	error_context_stack = context.previous;

@@ -170,6 +170,7 @@ find_tables(HtableMoveLocks *locks)
 {
 	Oid			relid = locks->relid;
 	List	   *tables = NIL;
+	List	   *related;
 	ListCell   *lc;
 
 	locks->tables = list_make1_oid(relid);
@@ -185,18 +186,22 @@ find_tables(HtableMoveLocks *locks)
 	tables = list_concat(tables, htable_query_oids(relid, "SELECT relid::oid FROM pg_partition_ancestors($1) "
 												   "WITH ORDINALITY ORDER BY ordinality DESC"));
 	tables = list_append_unique_oid(tables, relid);
-	locks->first_readable = list_length(tables);
-	tables = list_concat_unique_oid(tables, htable_query_oids(relid, "SELECT unnest(ARRAY[conrelid, confrelid]) "
-															  "FROM pg_constraint WHERE contype = 'f' "
-															  "AND $1 IN (conrelid, confrelid)"));
+	related = htable_query_oids(relid, "SELECT unnest(ARRAY[conrelid, confrelid]) FROM pg_constraint "
+								"WHERE contype = 'f' AND $1 IN (conrelid, confrelid)");
 	foreach(lc, htable_keys_of_table(relid))
 	{
 		const HtableForeignKey *key = lfirst(lc);
 
-		tables = list_concat_unique_oid(tables, list_make4_oid(key->from.relid, htable_key_storage(key->from.relid),
-															   key->to.relid, htable_key_storage(key->to.relid)));
+		related = list_concat(related, list_make4_oid(key->from.relid, htable_key_storage(key->from.relid),
+													  key->to.relid, htable_key_storage(key->to.relid)));
 	}
-	locks->tables = tables;
+	foreach(lc, related)
+	{
+		if (!list_member_oid(tables, lfirst_oid(lc)) && htable_table_may_be_dumped(lfirst_oid(lc)))
+			tables = lappend_oid(tables, lfirst_oid(lc));
+	}
+	locks->first_readable = list_length(tables);
+	locks->tables = list_concat_unique_oid(tables, related);
 }
 
 static LOCKMODE
@@ -279,24 +284,33 @@ holder_is_stuck(const HtableMoveLocks *locks)
 											   conflict_sql(locks), DeadlockTimeout / 2)) != NIL;
 }
 
-/* The kinds of holders.  htable_move_exclude_maintenance deals with VACUUM and its like. */
-#define ALL_HOLDERS		"true"
-#define MAINTENANCE		"mode = 'ShareUpdateExclusiveLock'"
-#define APPLICATION		"NOT " MAINTENANCE
-
 /* Returns the holders' process IDs as strings; "0" is a prepared transaction. */
 static List *
-holders_of_tables(const HtableMoveLocks *locks, const char *kind, int except)
+holders_of_tables(const HtableMoveLocks *locks, int except)
 {
 	return htable_query(MyDatabaseId, psprintf("SELECT DISTINCT coalesce(pid, 0) FROM pg_locks WHERE %s AND granted "
-											   "AND %s AND pid IS DISTINCT FROM %d ORDER BY 1",
-											   conflict_sql(locks), kind, except));
+											   "AND pid IS DISTINCT FROM %d ORDER BY 1", conflict_sql(locks), except));
+}
+
+/* Returns the holding transactions as String nodes, without those that htable_move_exclude_maintenance deals with. */
+static List *
+holding_transactions(const HtableMoveLocks *locks)
+{
+	List	   *ids = htable_query(MyDatabaseId, psprintf("SELECT DISTINCT virtualtransaction FROM pg_locks WHERE %s "
+														  "AND granted AND mode <> 'ShareUpdateExclusiveLock' "
+														  "AND pid IS DISTINCT FROM pg_backend_pid()",
+														  conflict_sql(locks)));
+	ListCell   *lc;
+
+	foreach(lc, ids)
+		lfirst(lc) = makeString(lfirst(lc));
+	return ids;
 }
 
 static char *
 describe_holders(const HtableMoveLocks *locks)
 {
-	List	   *pids = holders_of_tables(locks, ALL_HOLDERS, MyProcPid);
+	List	   *pids = holders_of_tables(locks, MyProcPid);
 	const char *list = NULL;
 
 	for (int i = 0; i < Min(list_length(pids), MAX_NAMED_SESSIONS); i++)
@@ -317,7 +331,7 @@ htable_move_blocking_pids(PG_FUNCTION_ARGS)
 	ListCell   *lc;
 
 	find_tables(&locks);
-	foreach(lc, holders_of_tables(&locks, ALL_HOLDERS, PG_GETARG_INT32(1)))
+	foreach(lc, holders_of_tables(&locks, PG_GETARG_INT32(1)))
 		(void) accumArrayResult(pids, Int32GetDatum(pg_strtoint32(lfirst(lc))), false, INT4OID, CurrentMemoryContext);
 	PG_RETURN_DATUM(makeArrayResult(pids, CurrentMemoryContext));
 }
@@ -388,7 +402,8 @@ report_holders(const HtableMoveLocks *locks, int level)
 			 errmsg("the move of table \"%s\" finds no moment to lock it", get_rel_name(locks->relid)) :
 			 errmsg("the move of table \"%s\" is still waiting to lock it", get_rel_name(locks->relid)),
 			 errdetail_internal("%s", describe_holders(locks)),
-			 errhint("Pause or end them for a few seconds. The call keeps the copy current, and waits for that.")));
+			 errhint("If sessions are in its way, pause or end them for a few seconds. "
+					 "The call keeps the copy current meanwhile.")));
 }
 
 bool
@@ -456,7 +471,7 @@ wait_for_current_holders(void *arg)
 static bool
 wait_for_gap(const HtableMoveLocks *locks, double most_ms)
 {
-	for (int waited = 0; holders_of_tables(locks, APPLICATION, MyProcPid) != NIL; waited += GAP_POLL_MS)
+	for (int waited = 0; holding_transactions(locks) != NIL; waited += GAP_POLL_MS)
 	{
 		if (waited >= most_ms)
 			return false;
@@ -472,6 +487,7 @@ await_chance(HtableMoveLocks *locks)
 	int64		began_at = htable_instant_now();
 	double		factor = locks->failures > 0 ? PAUSE_FACTOR * pg_prng_double(&pg_global_prng_state) : 0;
 	double		pause;
+	List	   *before;
 
 	find_tables(locks);
 	if (locks->waiting_since == 0)
@@ -481,8 +497,10 @@ await_chance(HtableMoveLocks *locks)
 		report_holders(locks, NOTICE);
 		locks->has_told = true;
 	}
+	/* If only VACUUM has outlasted the wait, the next attempt deals with it. */
+	before = holding_transactions(locks);
 	if (may_queue(locks) && !run_timed(wait_for_current_holders, locks))
-		return holders_of_tables(locks, MAINTENANCE, MyProcPid) != NIL;
+		return list_intersection(before, holding_transactions(locks)) == NIL;
 	pause = factor * (htable_instant_now() - began_at);
 	sleep_for(factor * locks->last_stall_ms);
 	locks->last_stall_ms = 0;

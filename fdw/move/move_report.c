@@ -54,7 +54,9 @@ warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *c
 				(errmsg("HBase does not sort key column \"%s\" of table \"%s\" as its %s does",
 						column->name, move->relname, by_type ? "type" : "collation"),
 				 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key."),
-				 by_type ? 0 : get_rel_relispartition(move->relid) ?
+				 by_type ? 0 : htable_table_options(move->relid)->added_parent != NULL ?
+				 errhint("If byte order is acceptable, remove the parent, and declare the column COLLATE \"C\".") :
+				 get_rel_relispartition(move->relid) ?
 				 errhint("If byte order is acceptable, declare the column COLLATE \"C\" in the partitioned table.") :
 				 errhint("If byte order is acceptable, run: ALTER TABLE %s ALTER %s TYPE %s COLLATE \"C\";",
 						 move->qualified, quote_identifier(column->name),

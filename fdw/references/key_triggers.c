@@ -318,8 +318,8 @@ delete_object(Oid catalog_id, AttrNumber oid_column, Oid oid)
  * pg_dump relies on its lock to keep a table's triggers, and would omit the key without an error.  Unlike other
  * readers, it also holds a lock on pg_depend.
  */
-static bool
-may_be_dumped(Oid relid)
+bool
+htable_table_may_be_dumped(Oid relid)
 {
 	return htable_query(relid, psprintf("SELECT 1 FROM pg_locks WHERE database = %u AND pid <> pg_backend_pid() "
 										"AND relation IN ($1, 'pg_depend'::regclass) AND mode = 'AccessShareLock' "
@@ -334,7 +334,7 @@ lock_for_drop(Oid relid)
 
 	if (rel == NULL)
 		return;
-	if (may_be_dumped(relid))
+	if (htable_table_may_be_dumped(relid))
 		LockRelationOid(relid, AccessExclusiveLock);
 	CheckTableNotInUse(rel, "ALTER TABLE");
 	CacheInvalidateRelcache(rel);

@@ -61,6 +61,9 @@ extern void htable_store_key(const HtableForeignKey *key);
 extern void htable_store_key_arguments(const HtableForeignKey *key);
 extern void htable_drop_key_triggers(const char *id);
 
+/* If so, dropping a key of the table takes ACCESS EXCLUSIVE, and thus waits for the dump. */
+extern bool htable_table_may_be_dumped(Oid relid);
+
 /* Drops PostgreSQL's own constraint between two ordinary tables.  As with the triggers, only writers are locked out. */
 extern void htable_drop_key_constraint(const HtableForeignKey *key, Oid constraint);
 

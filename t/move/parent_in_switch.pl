@@ -63,6 +63,9 @@ for my $obstacle ('ALTER TABLE t ADD CHECK (n < 9) NOT VALID', 'CREATE MATERIALI
 }
 
 start_over();
+is(state_of($db, "CALL htable_move_concurrently($_)"), '42704', "a call is not ambiguous: $_")
+	for map { ("'t', $_", "'t', $_, NULL", "'t', $_, 'x'::varchar", "server => $_, local_table => 't'::regclass::oid",
+		"'t', $_, parent => true") } q{'none'}, map {"'none'::$_"} qw(text varchar name);
 stop_before_switch($db, $mover, 't', $call);
 $db->do('CREATE MATERIALIZED VIEW m AS TABLE t');
 is(state_of($db, $call), '0A000', 'a resumed call looks for obstacles again');

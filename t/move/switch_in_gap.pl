@@ -30,7 +30,12 @@ sub log_is_applied
 	return wait_for(60, sub { value($db, 'SELECT keys_waiting FROM htable_moves') == 0 });
 }
 
-sub warnings { $mover->pg_ready; return scalar(() = $warnings =~ /^WARNING: .* finds no moment to lock it/mg) }
+sub warnings
+{
+	$mover->pg_ready if $mover->{pg_async_status} == 1;
+	return scalar(() = $warnings =~ /^WARNING: .* finds no moment to lock it/mg);
+}
+
 sub blockers { return value($db, q{SELECT array_to_string(blocking_pids, ' ') FROM htable_moves}) }
 
 await_switch($reader, $mover, 't', "CALL htable_move_concurrently('t', 'hbase', '$name')");
@@ -39,9 +44,12 @@ ok(log_is_applied(), '... during which the log is applied');
 ok(wait_for(120, sub { !warnings() && $warnings =~ /still waiting.*\n.*in its way: $reader->{pg_pid}\./ }),
 	'... and which a notice names');
 
-$writers[0]->do('BEGIN; ANALYZE up');
+$writers[1]->do('BEGIN; SELECT FROM pg_depend, up LIMIT 0');
 $reader->do('COMMIT');
-is(blockers(), $writers[0]{pg_pid}, 'the view names maintenance of a related table');
+is(blockers(), $writers[1]{pg_pid}, 'the view names a dump of only a related table');
+$writers[0]->do('BEGIN; ANALYZE up');
+$writers[1]->do('COMMIT');
+is(blockers(), $writers[0]{pg_pid}, '... and maintenance of a related table');
 ok(log_is_applied() && log_is_applied(), '... during which the log is applied as well');
 
 # Slow attempts use up the time for which the switch may hold up the application.

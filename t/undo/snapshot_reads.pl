@@ -46,6 +46,7 @@ SQL
 $db->do("INSERT INTO $_ $rows; CREATE INDEX ON $_ (tag); ANALYZE $_") for qw(plain parent salted);
 $db->do("INSERT INTO $_ $rows; ANALYZE $_") for 'parted', map {"${_}_twin"} @tables;
 move($_) for qw(plain parent parted0 parted5);
+$db->do("SELECT htable_split('hbase', '@{[ $t->table('plain') ]}', '\\x80000006'::bytea)");
 $db->do(q{SELECT htable_add_parent('parent')});
 
 # Statistics of a far larger table make the planner choose seeks and skip scans.
@@ -174,15 +175,16 @@ for my $round (1 .. $rounds)
 for my $table (@tables)
 {
 	my @rows;
-	$db->do("BEGIN; DECLARE c CURSOR FOR TABLE $table; DECLARE twin CURSOR FOR TABLE ${table}_twin"
-		=~ s/BEGIN/BEGIN ISOLATION LEVEL REPEATABLE READ/r);
+	$db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL cursor_tuple_fraction = 1;'
+		. " DECLARE c CURSOR FOR TABLE $table; DECLARE twin CURSOR FOR TABLE ${table}_twin");
 	while (my @some = @{ $db->selectall_arrayref('FETCH 150 FROM c') })
 	{
 		my $before = commits();
 		push @rows, map { join ',', map { $_ // 'NULL' } @$_ } @some;
-		$seen{'rows out of order'}++ if $table eq 'plain' && grep { $some[$_][0] < $some[ $_ - 1 ][0] } 1 .. $#some;
 		wait_for(60, sub { commits() > $before + 2 }, 0.01);
 	}
+	my @groups = map { /^(\d+)/ } @rows;
+	$seen{'rows out of order'}++ if $table eq 'plain' && grep { $groups[$_] < $groups[ $_ - 1 ] } 1 .. $#groups;
 	ok(join('; ', sort @rows) eq outcome($db, 'FETCH ALL FROM twin'), "$table: a slow cursor has each row once");
 	$db->do('COMMIT');
 }
