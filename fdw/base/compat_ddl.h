@@ -58,6 +58,18 @@ compat_init_generated_for_insert(ResultRelInfo *relinfo, EState *estate)
 #endif
 }
 
+/* For this, PostgreSQL 15 prepares the generation expressions, and later asserts that they are not prepared yet. */
+static inline Bitmapset *
+compat_updated_generated_columns(ResultRelInfo *relinfo, EState *estate)
+{
+	Bitmapset  *columns = ExecGetExtraUpdatedCols(relinfo, estate);
+
+#if PG_VERSION_NUM < 160000 && defined(USE_ASSERT_CHECKING)
+	relinfo->ri_GeneratedExprs = NULL;
+#endif
+	return columns;
+}
+
 /* Foreign tables may have TRUNCATE triggers from PostgreSQL 16 on. */
 #define COMPAT_FOREIGN_TRUNCATE_TRIGGERS (PG_VERSION_NUM >= 160000)
 

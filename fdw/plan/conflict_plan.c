@@ -91,7 +91,10 @@ htable_conflict_target_index(const ModifyTable *plan)
 {
 	const TargetEntry *last = plan->exclRelTlist != NIL ? llast(plan->exclRelTlist) : NULL;
 
-	return last != NULL && last->resjunk && IsA(last->expr, Const) ? last->resname : NULL;
+	if (last == NULL || !last->resjunk || !IsA(last->expr, Const))
+		return NULL;
+	/* Before version 16, a plan that is written and read again loses its empty strings. */
+	return last->resname != NULL ? last->resname : "";
 }
 
 /* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
