@@ -560,12 +560,20 @@ declaration_of_copy(const MoveCall *call)
 }
 
 /* The last rows are only buffered.  COMMIT stores them in htable_redo, so they take effect with the switch. */
+static void
+apply_whole_log(const MoveCall *call)
+{
+	Snapshot	snapshot = RegisterSnapshot(GetLatestSnapshot());
+
+	(void) htable_move_apply_log(call->move, call->state.copy, snapshot);
+	UnregisterSnapshot(snapshot);
+}
+
 static bool
 switch_tables(void *arg)
 {
 	MoveCall   *call = arg;
 	HtableTableMove *move = call->move;
-	Snapshot	snapshot;
 	HtableMoveDeclaration declaration;
 
 	check_state(call);
@@ -574,13 +582,14 @@ switch_tables(void *arg)
 		list_length(htable_load_index_definitions(call->state.copy)) !=
 		list_length(htable_built_indexes(move->indexes)))
 		return false;
-	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	(void) htable_move_apply_log(move, call->state.copy, snapshot);
-	UnregisterSnapshot(snapshot);
+	apply_whole_log(call);
 	declaration = declaration_of_copy(call);
+	htable_move_drop_local_indexes(move);
+	/* That has fired event triggers, which may have written the table. */
+	CommandCounterIncrement();
+	apply_whole_log(call);
 	performDeletion(&(ObjectAddress) {RelationRelationId, call->state.copy}, DROP_CASCADE, PERFORM_DELETION_INTERNAL);
 	CommandCounterIncrement();
-	htable_move_drop_local_indexes(move);
 	htable_move_make_foreign(move->relid, &declaration, call->rows, call->pages);
 	htable_move_store_widths(move, call->widths);
 	htable_move_build_indexes(move);

@@ -309,7 +309,8 @@ htable_move_verify_rows(const HtableTableMove *move, Oid foreign_table, const ch
 				 errmsg("HBase does not return the rows of table \"%s\"", move->relname),
 				 errdetail("The local table has %s, but HBase has %s.", expected, found),
 				 move->is_concurrent ? errhint("A failover may have lost transactions, or another client may have "
-											   "written the HBase table. Abandon the move, and begin again.") : 0));
+											   "written the HBase table. Abandon the move, and begin again.") :
+				 errhint("An event trigger may have written the table, or another client the HBase table.")));
 }
 
 /* ---- indexes ---- */
@@ -376,8 +377,9 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	performDeletion(&load_table, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 
 	htable_progress_begin("verifying");
-	expected = htable_move_checksum(move, move->relid, NULL);
+	/* This fires event triggers, whose changes of the table must not pass the verification. */
 	htable_move_drop_local_indexes(move);
+	expected = htable_move_checksum(move, move->relid, NULL);
 	htable_move_make_foreign(move->relid, &declaration, -1, 0);
 	htable_move_set_full_scan_options(move->relid, true);
 	htable_move_verify_rows(move, move->relid, expected);

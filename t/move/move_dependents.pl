@@ -13,7 +13,7 @@ use Test::More;
 
 my $t = HTableTest->begin('move_dependents');
 my $db = $t->connect;
-my %hbase = map { $_ => $t->table($_) } qw(planned event orders keyless twice leaf);
+my %hbase = map { $_ => $t->table($_) } qw(planned event orders keyless twice leaf ddl_log);
 $t->htool(map { "drop\t$_" } values %hbase);
 my @messages;
 local $SIG{__WARN__} = sub { push @messages, @_ };
@@ -92,6 +92,14 @@ is(value($db,
 	q{SELECT id, n, conname FROM old_orders, pg_constraint WHERE conrelid = 'old_orders'::regclass AND contype = 'p'}),
 	'1 2 old_orders_pkey', '... and it has its rows and a key');
 $db->do("DROP EVENT TRIGGER audit; DROP USER MAPPING FOR $role SERVER hbase; DROP OWNED BY $role; DROP ROLE $role");
+
+$db->do(<<'SQL');
+CREATE TABLE ddl_log (id serial PRIMARY KEY);
+CREATE FUNCTION log_ddl() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO ddl_log DEFAULT VALUES; END';
+CREATE EVENT TRIGGER log_ddl ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION log_ddl();
+SQL
+is(state_of($db, 'SELECT ' . move('ddl_log')), 'XX001', 'a move does not lose the row of an event trigger');
+$db->do('DROP EVENT TRIGGER log_ddl');
 
 $db->do('CREATE TABLE twice (a int)');
 works('BEGIN; SELECT ' . move('twice') . "; SET LOCAL quote_all_identifiers = on; SELECT htable_move_back('twice');"
