@@ -106,7 +106,7 @@ plan_item(const AdaptiveState *state, AdaptivePlanItem item)
  * In a correlated subquery, failed trials must not use up the budget that the lookups need.  So they shrink, down
  * to a scan's first response, and become ever rarer while they keep failing.  Returns 0 for no trial.
  *
- * A budget that suffices for caching the tables gets full trials.  The time that these take makes the scans fill their
+ * A budget that suffices for caching the tables gets full trials.  The rows that these read make the scans fill their
  * caches, if they can be cached.  Without such trials, the lookups could exceed a budget that the scans alone meet.
  */
 static int

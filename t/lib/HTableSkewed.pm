@@ -1,7 +1,7 @@
 # HTableSkewed - a private PostgreSQL server for one test, whose wall clock is ahead of the machine's, or behind it.
 #
 #	$pg = HTableSkewed->new(%settings)	made in a temporary directory, and not yet started
-#	$pg->start($ms)						starts or restarts the server with its clock $ms ahead
+#	$pg->start($ms, $speed)				starts or restarts the server with its clock $ms ahead, and $speed times as fast
 #	$pg->session($database)				a DBI handle, by a Unix socket
 #	$pg->single_user($sql)				runs each line as a statement in single-user mode; returns the output
 #
@@ -58,10 +58,10 @@ sub new
 
 sub start
 {
-	my ($self, $ms) = @_;
+	my ($self, $ms, $speed) = @_;
 	$self->stop;
-	my @clock = $ms
-		? ('LD_PRELOAD=' . _library(), sprintf('FAKETIME=%+.3f', $ms / 1000),
+	my @clock = $ms || $speed
+		? ('LD_PRELOAD=' . _library(), sprintf('FAKETIME=%+.3f', $ms / 1000) . ($speed ? " x$speed" : ''),
 			qw(FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1))
 		: ();
 	my $settings = $self->{settings};
