@@ -32,8 +32,8 @@ extern rc_status htable_run_chore(HtableConnection *connection, const char *tabl
 
 /* ---- overview.c ---- */
 
-/* Returns the size of a table's files and MemStores, optionally after a flush, or -1 if HBase does not tell it. */
-extern int64 htable_table_megabytes(HtableConnection *connection, const char *table_name, bool flushes);
+/* Flushes a table, and returns the size of its files and MemStores, or -1 if HBase does not tell it. */
+extern int64 htable_table_megabytes(HtableConnection *connection, const char *table_name);
 
 /* Returns when a table's oldest region was created, in ms since 1970 by HBase's clock; or PG_INT64_MAX. */
 extern int64 htable_oldest_region_time(HtableConnection *connection, const char *table_name);

@@ -277,12 +277,12 @@ add_region_size(void *arg, const rc_region_view *region)
 }
 
 int64
-htable_table_megabytes(HtableConnection *connection, const char *table_name, bool flushes)
+htable_table_megabytes(HtableConnection *connection, const char *table_name)
 {
 	int64		megabytes = 0;
 	rc_error	err;
 
-	if (flushes && htable_run_chore(connection, table_name, RC_CHORE_FLUSH, true, &err) != RC_OK)
+	if (htable_run_chore(connection, table_name, RC_CHORE_FLUSH, true, &err) != RC_OK)
 		return -1;
 	htable_session_set_deadline(connection);
 	return visit_regions(connection, table_name, add_region_size, &megabytes, &err) == RC_OK ? megabytes : -1;

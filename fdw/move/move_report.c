@@ -11,7 +11,7 @@
 
 #define BYTES_PER_MB		(1024 * 1024)
 
-/* Local size from which a table is flushed to measure its files, and from which its growth is worth a hint. */
+/* Local size from which a move reports the sizes.  HBase tells them only in whole megabytes. */
 #define LARGE_TABLE_BYTES	(8 * BYTES_PER_MB)
 
 /*
@@ -174,16 +174,15 @@ int64
 htable_move_megabytes_in_hbase(Oid relid, HtableConnection *connection, int64 local_bytes)
 {
 	const HtableMapping *mapping = htable_mapping_make(relid);
-	bool		is_large = local_bytes >= LARGE_TABLE_BYTES;
 	int64		megabytes = 0;
 
-	if (!htable_migrate_notices_enabled())
+	if (!htable_migrate_notices_enabled() || local_bytes < LARGE_TABLE_BYTES)
 		return -1;
 	for (int i = -1; i < list_length(mapping->own_indexes); i++)
 	{
 		int64		size = htable_table_megabytes(connection, i < 0 ? mapping->table_name :
 												  htable_index_table_name(mapping->table_name,
-																		  list_nth(mapping->own_indexes, i)), is_large);
+																		  list_nth(mapping->own_indexes, i)));
 
 		if (size < 0)
 			return -1;
@@ -195,16 +194,13 @@ htable_move_megabytes_in_hbase(Oid relid, HtableConnection *connection, int64 lo
 void
 htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes, int64 megabytes)
 {
-	bool		is_large = local_bytes >= LARGE_TABLE_BYTES;
-
 	if (megabytes < 0)
 		return;
 	ereport(NOTICE,
-			(errmsg("table \"%s\" took %s in PostgreSQL, and takes %s %s in HBase", move->relname,
-					pretty_size(local_bytes), is_large ? "about" : "up to about",
-					pretty_size(Max(megabytes, 1) * BYTES_PER_MB)),
+			(errmsg("table \"%s\" took %s in PostgreSQL, and takes about %s in HBase", move->relname,
+					pretty_size(local_bytes), pretty_size(Max(megabytes, 1) * BYTES_PER_MB)),
 			 errdetail("Both sizes include indexes, but no replicas."),
-			 is_large && megabytes * BYTES_PER_MB > local_bytes &&
+			 megabytes * BYTES_PER_MB > local_bytes &&
 			 (!move->packs || htable_session_options(connection)->compression == NULL) ?
 			 errhint("With the server options move_layout 'packed' and compression 'GZ', a move gives a far smaller "
 					 "table.") : 0));

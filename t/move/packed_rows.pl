@@ -46,7 +46,7 @@ $db->do(<<'SQL');
 CREATE TABLE book (id int PRIMARY KEY, title text, year int, sold bigint, price numeric);
 INSERT INTO book VALUES (1, 'Emma', 1815, NULL, 1.50), (2, '', NULL, 3, NULL)
 SQL
-like(move('book'), qr/table "book" took \d+ kB in PostgreSQL, and takes up to about 1024 kB/, 'a move tells the sizes');
+unlike(move('book'), qr/took/, 'a move does not tell the sizes of a tiny table');
 is(places('book'), 'price,4,NULL; sold,2,5; title,3,NULL; year,1,1', 'columns of fixed width come first');
 $db->do("CREATE FOREIGN TABLE cells (k bytea OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'),"
 	. " v bytea OPTIONS (column ':value')) SERVER hbase OPTIONS (shape 'cells', family 'd', max_versions '1',"
