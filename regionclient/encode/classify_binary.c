@@ -532,8 +532,8 @@ static const char *
 candidate_types_hint(const rc_value_set *set)
 {
 	static const char *const by_width[] = {
-		[1] = "binary boolean?",[2] = "binary smallint?",[4] = "binary integer or real?",
-		[8] = "binary bigint, double precision or timestamp?",[16] = "binary uuid?"
+		[1] = "binary boolean, or smallint with length '1'?",[2] = "binary smallint?",
+		[4] = "binary integer or real?",[8] = "binary bigint, double precision or timestamp?",[16] = "binary uuid?"
 	};
 
 	if (set->width < sizeof(by_width) / sizeof(*by_width) && by_width[set->width] != NULL)

@@ -163,6 +163,9 @@ my %others = (
 detect('', cells_of(%others));
 is(type_of($_), 'bytea', "$_ gets no type") for sort keys %others;
 
+like(detect('', cells_of(level => sub { pack 'c', $_ % 200 - 100 })), qr/^level bytea: .*smallint with length '1'\?/m,
+	'the remark on single bytes names their type');
+
 # These bytes are also Phoenix's of small negative numbers.
 my @ambiguous = cells_of(price => sub { pack 'd>', 1000 * sqrt($_ + 0.3) });
 detect('', @ambiguous);
