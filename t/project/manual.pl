@@ -9,7 +9,7 @@
 #
 # A fixture's "\i :demo" declares the tables that `./sandbox demo` leaves.
 #
-# Two more sessions follow several pages in a reader's order.
+# Three more sessions follow several pages in a reader's order.
 use strict;
 use warnings;
 
@@ -42,11 +42,11 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
-my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'], import => ['shop'],
+my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'], import => [qw(shop trip)],
 	pushdown => ['sale'], tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member'], 'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
-	moves => ['event_2026_12'], moving => [qw(orders shipment shipment_2 iot:sample event_2025_12
+	moves => ['event_2026_12'], moving => [qw(orders shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
 	transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
 
@@ -193,12 +193,11 @@ sub check_page
 	return check_session($page, $name, @steps);
 }
 
-# Returns a page's blocks without its fixtures, for the README's table.
-sub as_read
-{
-	my ($page) = @_;
-	return map { +{ %$_, sql => adapt('', $_->{sql}) =~ s/\bperson/people/gr } } blocks_of($page);
-}
+# Returns a page's blocks without its fixtures.
+sub blocks_as_written { return map { +{ %$_, sql => adapt('', $_->{sql}) } } blocks_of($_[0]) }
+
+# The same, for the README's table.
+sub as_read { return map { +{ %$_, sql => $_->{sql} =~ s/\bperson/people/gr } } blocks_as_written($_[0]) }
 
 sub check_session
 {
@@ -236,7 +235,7 @@ find(sub { push @pages, $File::Find::name =~ s{^\Q$root/}{}r if /\.md$/ }, "$roo
 make_files();
 # This loads the table as `./sandbox demo` does, and replaces the one that the demo has left.
 run_htool('people', "$root/examples/data", 'people');
-$t->htool("namespace\tiot", "drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
+$t->htool("drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
 load_phoenix_tables();
 check_session('the container images', 'README', grep { $_->{sql} !~ /people/ } as_read('README.md'));
 check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md docs/guide/existing.md)),
@@ -246,6 +245,9 @@ check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md doc
 	{ place => 'both copies', sql => q{SELECT count(*) = 4001 AS holds FROM people_copy JOIN people_here USING (id);
 		DROP OWNED BY analyst; DROP ROLE analyst} });
 run_htool('people', "$root/examples/data", 'people');
+$t->htool(map { "drop\t$_" } @{ $CREATES{moving} });
+check_session('the README, then the guide to moving', 'README', map { blocks_as_written($_) }
+	qw(README.md docs/guide/moving.md));
 check_page($_) for sort @pages;
 
 $pg->finish;
