@@ -310,7 +310,7 @@ htable_move_verify_rows(const HtableTableMove *move, Oid foreign_table, const ch
 				 errdetail("The local table has %s, but HBase has %s.", expected, found),
 				 move->is_concurrent ? errhint("A failover may have lost transactions, or another client may have "
 											   "written the HBase table. Abandon the move, and begin again.") :
-				 errhint("An event trigger may have written the table, or another client the HBase table.")));
+				 errhint("Disable event triggers that write the table, and stop other clients of the HBase table.")));
 }
 
 /* ---- indexes ---- */
