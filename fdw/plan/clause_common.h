@@ -133,9 +133,6 @@ extern List *htable_monotonic_bucket_of(PlannerInfo *root, RelOptInfo *rel, Node
 
 /* ---- clause_skip.c ---- */
 
-/* Returns the estimated number of distinct values of a key part. */
-extern double htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part);
-
 /*
  * Sets the cost of a skip scan, and the number of key prefixes after which it gives up.  The scan must find about
  * `values` distinct prefixes within the key ranges of the `deciding` clauses.  Returns the cost saved, which is not

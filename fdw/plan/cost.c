@@ -531,8 +531,14 @@ htable_cost_spool(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *class
 		read = rows_of(root, rel, narrowed.read, &narrowed);
 	reading = info->mapping->options->can->call_cost + read * info->row.read;
 	/* HBase counts its own rows, each of which may hold many SQL rows. */
-	if (info->mapping->options->shape != HTABLE_SHAPE_ROW && info->analyzed)
-		read = Min(read, htable_estimate_key_prefixes(root, rel, info->mapping->nkeys, false));
+	if (info->mapping->options->shape != HTABLE_SHAPE_ROW && info->analyzed && info->mapping->nkeys > 0)
+	{
+		double		keys = 1;
+
+		for (int i = 0; i < info->mapping->nkeys; i++)
+			keys *= htable_skip_distinct(root, rel, i);
+		read = clamp_row_est(read * Min(keys / Max(rel->tuples, 1), 1));
+	}
 	/* These are in the order of HtableSpoolEstimate. */
 	return list_make4(make_float(reading + sent * info->row.send),
 					  make_float(reading + kept * (info->row.send + KEEP_ROW_COST + KEEP_BYTE_COST * bytes)),

@@ -39,8 +39,8 @@
  * Estimates the number of distinct values of the first `nparts` key parts among the rows that the scan reads.  With
  * `are_dependent`, the part with the most values is assumed to determine the others, as a device does its tenant.
  */
-double
-htable_estimate_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts, bool are_dependent)
+static double
+estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts, bool are_dependent)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	List	   *vars = NIL;
@@ -138,7 +138,7 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 	if (root->parse->limitCount == NULL)
 		path->path.total_cost += rpc_cost_of_one_seek(&path->path);
 	/* With several key prefixes, probing for them may read each row a second time. */
-	if (htable_estimate_key_prefixes(root, path->path.parent, llast_int(signed_parts), false) > 1)
+	if (estimate_distinct_key_prefixes(root, path->path.parent, llast_int(signed_parts), false) > 1)
 		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
 	store_seek_params_in_path(path, signed_parts, &(HtableFirstRows) {0}, 0, -1, 0, 0);
 }
@@ -158,8 +158,8 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 {
 	RelOptInfo *rel = path->path.parent;
 	const HtableRelInfo *info = rel->fdw_private;
-	double		groups = htable_estimate_key_prefixes(root, rel, rows->nparts, false);
-	double		fewest_groups = htable_estimate_key_prefixes(root, rel, rows->nparts, true);
+	double		groups = estimate_distinct_key_prefixes(root, rel, rows->nparts, false);
+	double		fewest_groups = estimate_distinct_key_prefixes(root, rel, rows->nparts, true);
 	double		count = estimate_count(root, rows->count, 1) + estimate_count(root, rows->offset, 0);
 	int			passes = 1 + rows->both_ends;
 	int			reads = 1 + 2 * list_length(rows->within.signed_parts) + rows->with_ties;

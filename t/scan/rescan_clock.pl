@@ -78,24 +78,33 @@ for my $speed (100, 0.01)
 }
 
 costs_at_speed(1);
-my $lookups = for_each(400, 'SELECT sum(id) FROM orders WHERE customer = x');
 $db->do('SET htable_fdw.examined_rows_limit = ' . ROWS * 0.9);
 is(cost_of($queries{'many early matches'})->{kept}, 0, 'cheap runs stay within a budget that the table exceeds');
-is(cost_of($lookups)->{kept}, 0, '... and so do lookups by an index');
+$db->do('SET htable_fdw.examined_rows_limit = ' . ROWS * 3.5);
+is(cost_of(for_each(100, 'SELECT id FROM orders WHERE seller = 199 - x LIMIT 1'))->{kept}, ROWS,
+	'late matches cache the table within a budget of a few scans');
 $db->do('RESET htable_fdw.examined_rows_limit');
-is(cost_of($_)->{kept}, ROWS, '... although they would cache it otherwise')
-	for $queries{'many early matches'}, $lookups;
 
 cmp_ok(cost_of("SELECT CASE WHEN c.id < 3 THEN ($first_of_colour) END FROM customer c, LATERAL (SELECT c.id AS x) l")
 	->{rows}, '<', ROWS / 4, 'cheap runs that the plan expects, but that never happen, do not read the table');
 
-my $wide = $t->table('wide');
-$t->htool("drop\t$wide", "create\t$wide\td");
-$db->do($_) for qq{CREATE FOREIGN TABLE wide (k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'),
-		v int OPTIONS (column ':value')) SERVER hbase OPTIONS (shape 'cells', family 'd', table_name '$wide')},
-	'INSERT INTO wide SELECT n / 1000, n % 1000, n FROM generate_series(0, ' . ROWS . ' - 1) n', 'ANALYZE wide';
-isnt(cost_of(for_each(20, "SELECT k FROM wide WHERE v = 19000 + x LIMIT 1"))->{kept}, 0,
+# Makes a table with one SQL row per cell, whose values ascend with the keys.
+sub make_cells
+{
+	my ($name, $cells_per_row) = @_;
+	my $table = $t->table($name);
+	$t->htool("drop\t$table", "create\t$table\td");
+	$db->do($_) for qq{CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'),
+			v int OPTIONS (column ':value')) SERVER hbase OPTIONS (shape 'cells', family 'd', table_name '$table')},
+		"INSERT INTO $name SELECT 100000 + n / $cells_per_row, n % $cells_per_row, n"
+		. ' FROM generate_series(0, ' . ROWS . ' - 1) n', "ANALYZE $name";
+	return;
+}
+
+make_cells(@$_) for [ wide => 1000 ], [ narrow => 2 ];
+isnt(cost_of(for_each(20, 'SELECT k FROM wide WHERE v = 19000 + x LIMIT 1'))->{kept}, 0,
 	'few HBase rows with many cells count as costly');
+cmp_ok(cost_of(for_each(3, 'SELECT k FROM narrow WHERE v = x LIMIT 1'))->{rows}, '<', 1000, '... but not narrow ones');
 
 $db->do(q{UPDATE pg_class SET reltuples = 100 WHERE relname = 'orders';
 	ALTER TABLE orders OPTIONS (use_remote_estimate 'off')});
