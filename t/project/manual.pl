@@ -42,8 +42,9 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
-my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'], import => [qw(shop trip)],
-	pushdown => ['sale'], tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
+my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'],
+	import => [qw(shop trip)], pushdown => ['sale'], tables => [qw(visitor reading point trace)],
+	transactions => ['stock'], writes => ['person']);
 my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member'], 'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
 	moves => ['event_2026_12'], moving => [qw(orders shipment shipment_2 iot_sample event_2025_12
