@@ -142,6 +142,8 @@ SQL
 	start_clients();
 	for my $i (0 .. $#phases)
 	{
+		# After a late interruption, the next call may skip its phase, and so finish.
+		last if is_moved();
 		my $way = $ways[ ($i + $round + $offset) % @ways ];
 		unlike(move($phases[$i], $way), qr/^ERROR: ++(?!canceling)/m, "$layout: $way->[0] in phase $phases[$i]");
 	}
