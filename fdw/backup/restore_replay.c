@@ -14,7 +14,7 @@
 #include "utils/memutils.h"
 #include "utils/typcache.h"
 
-/* A batch is sent once it has so many bytes or rows. */
+/* A batch has at most so many rows, and so many bytes unless it is one action.  That also bounds a merged Put. */
 #define BATCH_BYTES		(2 * 1024 * 1024)
 #define BATCH_ROWS		5000
 
@@ -242,7 +242,8 @@ replay_sorted_value(Replay *replay, const bytea *value)
 	in.cursor += sizeof(int32) + sizeof(int64);
 	ncells = (int) pq_getmsgint(&in, 4);
 	MemoryContextSwitchTo(replay->batch_context);
-	if (table != replay->table || replay->bytes >= BATCH_BYTES || replay->keys.len >= BATCH_ROWS * sizeof(rc_bytes))
+	if (table != replay->table || replay->bytes + in.len > BATCH_BYTES ||
+		replay->keys.len >= BATCH_ROWS * sizeof(rc_bytes))
 		end_batch(replay, table == replay->table && rc_bytes_equal(row, replay->put_row));
 	if (table != replay->table)
 		begin_table(replay, table);

@@ -115,7 +115,8 @@ step('an upsert beside a moved partition', owner => '1,2; 11,2',
 	'INSERT INTO visit VALUES (1), (11)', q{SELECT ext.htable_move('old', 'hbase')},
 	'INSERT INTO visit VALUES (1), (11) ON CONFLICT (id) DO UPDATE SET n = visit.n + 1 RETURNING *');
 
-$pg->session('app')->do(q{ALTER SERVER hbase OPTIONS (move_layout 'packed', compression 'GZ', unbuilt_indexes 'on')});
+$pg->session('app')->do(q{ALTER SERVER hbase OPTIONS (move_layout 'packed', compression 'GZ', unbuilt_indexes 'on',
+	mvcc 'on')});
 step('a concurrent move into packed rows', owner => '1,3; 11,3',
 	q{CALL ext.htable_move_concurrently('recent', 'hbase')}, 'UPDATE visit SET n = n + 1 RETURNING *');
 step('an upgrade of a packed table', owner => 3000,
@@ -125,6 +126,17 @@ step('an upgrade of a packed table', owner => 3000,
 	'ALTER TABLE part ADD stock int DEFAULT 1', 'ALTER TABLE part ALTER code TYPE text', 'SELECT sum(stock) FROM part');
 step('... and an OR of its key and index', postgres => '7; 8', 'SET htable_fdw.examined_rows_limit = 500',
 	q{SELECT id FROM part WHERE id = 7 OR code = 'c8' ORDER BY id});
+
+step('a concurrent move with a parent, and a wider key', owner => 3_000_000_000,
+	'CREATE TABLE ticket (id serial PRIMARY KEY, price int); INSERT INTO ticket (price) VALUES (1), (2)',
+	q{CALL ext.htable_move_concurrently('ticket', 'hbase', parent => true)},
+	q{SELECT ext.htable_remove_parent('ticket')}, 'ALTER TABLE ticket ALTER id TYPE bigint',
+	'INSERT INTO ticket VALUES (3000000000, 3) RETURNING id');
+my $report = $pg->session('app', 'reader');
+$report->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL idle_in_transaction_session_timeout = 0; TABLE ticket');
+step('a writer beside a report', owner => 60, 'UPDATE ticket SET price = 10 * price', 'SELECT sum(price) FROM ticket');
+is(outcome($report, 'SELECT sum(price) FROM ticket'), 6, '... which keeps its snapshot');
+$report->disconnect;
 
 step('a cascade', owner => '1001; 502', 'UPDATE event SET id = 502 WHERE id = 2', 'TABLE remark');
 
@@ -140,6 +152,8 @@ step('the end of the mirror', postgres => '', q{SELECT ext.htable_mirror_end('it
 step('a backup', postgres => 1, q{ALTER FOREIGN TABLE old OPTIONS (exclusive 'true')}, 'CALL ext.htable_backup()',
 	'SELECT count(*) FROM ext.htable_backups WHERE obstacle IS NULL');
 step('... logs a COMMIT', owner => 1, 'UPDATE part SET stock = 2 WHERE id = 1 RETURNING id');
+step("... and two that together exceed HBase's limit on requests", owner => 2_600_000,
+	map {"UPDATE event SET body = repeat('x', $_) WHERE id = 1 RETURNING length(body)"} 1_800_000, 2_600_000);
 step('... and is restored', postgres => 3001, q{CALL ext.htable_restore('restored', force => true)},
 	'SELECT sum(stock) FROM part');
 step('moving back', owner => 1303, map({"SELECT ext.htable_$_('event')"} qw(remove_parent move_back)),
