@@ -3,6 +3,7 @@
  *		The functions behind the view htable_indexes.
  */
 #include "index_ddl.h"
+#include "fdw/redo/redo.h"
 
 #include "funcapi.h"
 #include "utils/builtins.h"
@@ -75,6 +76,17 @@ htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_na
 	}
 }
 
+/* A server and its restored copies cannot tell each other's indexes by their creator, but by the indexed table. */
+static bool
+may_belong_to_copy(HtableConnection *connection, const char *name)
+{
+	const char *indexed = pnstrdup(name, strrchr(name, '.') - name);
+
+	return htable_directory_has_had_backups() &&
+		htable_foreign_tables_naming(htable_session_server(connection), indexed) == NIL &&
+		htable_family_attribute(connection, indexed, "", false) != NULL;
+}
+
 static bool
 list_unused_tables(void *arg)
 {
@@ -84,7 +96,10 @@ list_unused_tables(void *arg)
 
 	htable_session_own(connection);
 	foreach(lc, htable_unused_index_tables(connection))
-		put_row(fcinfo, (const char *[]) {htable_host_text(lfirst(lc))});
+	{
+		if (!may_belong_to_copy(connection, lfirst(lc)))
+			put_row(fcinfo, (const char *[]) {htable_host_text(lfirst(lc))});
+	}
 	htable_session_release_owned(connection);
 	return true;
 }

@@ -78,6 +78,9 @@ like(said($follower->db, 'TABLE item'), qr/^55000 .*data directory/s, 'so is its
 $follower->run('SELECT pg_promote()');
 like(said($follower->db, 'DELETE FROM item'), qr/^55000 .*data directory/s, '... also after its promotion');
 $follower->finish;
+my $unused = "SELECT count(*) FROM htable_indexes WHERE state = 'unused'";
+$app->restore($physical->db);
+is($physical->value($unused) . $pg->value($unused), '00', "it and its original do not list each other's indexes");
 is(faults($pg->db, 'item') . $app->tables($item), 2, 'the original has all its rows and its index');
 
 my $copy = $app->template;
