@@ -277,6 +277,8 @@ repoint_foreign_table(const Restore *restore, HtableBackupTable *table, Oid reli
 	}
 	if (definitions != NIL)
 		htable_store_index_definitions(relid, definitions);
+	if (!keeps_name(table))
+		htable_images_begin(relid);
 }
 
 static void

@@ -12,9 +12,6 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
-/* An attribute of the clone's first column family. */
-#define RESTORE_ATTRIBUTE	"htable_fdw.restore"
-
 /* Returns the event's time. */
 static TimestampTz
 record_clone(HtableConnection *connection, const char *name)
@@ -41,7 +38,7 @@ htable_restore_clone(HtableConnection *connection, const char *snapshot, const c
 {
 	TimestampTz time = record_clone(connection, name);
 	rc_attribute attributes[] = {
-		{htable_text_bytes(RESTORE_ATTRIBUTE), htable_text_bytes(psprintf(INT64_FORMAT, time))},
+		{htable_text_bytes(HTABLE_RESTORE_ATTRIBUTE), htable_text_bytes(psprintf(INT64_FORMAT, time))},
 		{htable_text_bytes(HTABLE_INDEX_ATTRIBUTE), htable_text_bytes(htable_index_creator_of_database(MyDatabaseId))}
 	};
 	rc_family_spec family = {.attributes = attributes,.nattributes = htable_is_index_table_name(name) ? 2 : 1};
@@ -105,7 +102,7 @@ is_leftover(HtableConnection *connection, const List *clones, const char *name, 
 void
 htable_restore_check_name_is_free(HtableConnection *connection, const char *name)
 {
-	const char *attribute = htable_family_attribute(connection, name, RESTORE_ATTRIBUTE, false);
+	const char *attribute = htable_family_attribute(connection, name, HTABLE_RESTORE_ATTRIBUTE, false);
 
 	if (attribute != NULL && !is_leftover(connection, own_clones(), name, attribute))
 		ereport(ERROR,
@@ -132,7 +129,7 @@ htable_restore_drop_clones(void)
 		if (!OidIsValid(serverid))
 			continue;
 		connection = htable_backup_connect(serverid);
-		attribute = htable_family_attribute(connection, event->table_name, RESTORE_ATTRIBUTE, false);
+		attribute = htable_family_attribute(connection, event->table_name, HTABLE_RESTORE_ATTRIBUTE, false);
 		if (attribute != NULL && !is_leftover(connection, clones, event->table_name, attribute))
 			continue;
 		/* The table of a canceled index build may have appeared after the last attempt to clean up. */

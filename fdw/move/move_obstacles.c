@@ -540,8 +540,8 @@ htable_move_find_obstacles(HtableTableMove *move)
 		add_reason_to_refuse_move(move, "It is a system catalog.");
 	/* Refuse a table whose files skip the WAL: only its relcache entry records that, and a move discards the entry. */
 	if (RelationIsPermanent(rel) && !RelationNeedsWAL(rel))
-		add_reason_to_refuse_move(move,
-								  "This transaction has created or rewritten it, and \"wal_level\" is \"minimal\".");
+		add_reason_to_refuse_move(move, "This transaction has created or rewritten it, and \"wal_level\" is "
+								  "\"minimal\". So it can move only after COMMIT.");
 	table_close(rel, NoLock);
 	collect_obstacles_from_queries(move, common_obstacle_queries, lengthof(common_obstacle_queries));
 	collect_obstacles_from_queries(move, local_obstacle_queries, lengthof(local_obstacle_queries));

@@ -58,8 +58,25 @@ is(faults($pg->db, 'item'), '', 'the original is unchanged');
 
 # ---- HBase loses the tables of a running database ----
 
-$app->drop_tables($app->name('item'));
-is(said($pg->db, 'CALL htable_restore()') . faults($pg->db, 'item'), '', 'lost tables return under their names');
+$app->move('late', 'id int PRIMARY KEY', 'INSERT INTO late@ VALUES (1)');
+$app->note_snapshots;
+$app->drop_tables($app->name($_)) for qw(item late);
+is(said($pg->db, 'CALL htable_restore()') . faults($pg->db, qw(item late)), '', 'lost tables return under their names');
+$pg->run('DROP FOREIGN TABLE late');
+is(state_of($pg->db, "SELECT htable_move('late_twin', 'hbase', '" . $app->name('late') . "')"), '42P07',
+	'... and are not taken for those of failed moves');
+
+# ---- a restore beside an old snapshot ----
+
+$pg->run(q{ALTER FOREIGN TABLE item OPTIONS (mvcc 'on')});
+$app->backup;
+my $report = $pg->session;
+$report->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE item_twin');
+$app->both('UPDATE item@ SET n = n + 1');
+$app->restore($pg->db, 'force => true');
+like(said($report, 'TABLE item'), qr/^WARNING.*snapshot/s, 'a snapshot from before a restore gets a warning');
+$report->disconnect;
+$pg->run('ALTER FOREIGN TABLE item OPTIONS (DROP mvcc)');
 
 # ---- old backups ----
 
