@@ -76,15 +76,24 @@ htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_na
 	}
 }
 
-/* A server and its restored copies cannot tell each other's indexes by their creator, but by the indexed table. */
+/*
+ * A server and its restored copies cannot tell each other's indexes by their creator, but by who writes the indexed
+ * table.  A standby from before the first backup knows of backups only by its foreign tables.
+ */
 static bool
 may_belong_to_copy(HtableConnection *connection, const char *name)
 {
 	const char *indexed = pnstrdup(name, strrchr(name, '.') - name);
+	ListCell   *lc;
 
-	return htable_directory_has_had_backups() &&
-		htable_foreign_tables_naming(htable_session_server(connection), indexed) == NIL &&
-		htable_family_attribute(connection, indexed, "", false) != NULL;
+	if (htable_marked_tables() == NIL && !htable_directory_has_had_backups())
+		return false;
+	foreach(lc, htable_foreign_tables_naming(htable_session_server(connection), indexed))
+	{
+		if (htable_is_writable(lfirst_oid(lc)) && htable_table_options(lfirst_oid(lc))->exclusive)
+			return false;
+	}
+	return htable_family_attribute(connection, indexed, "", false) != NULL;
 }
 
 static bool

@@ -111,7 +111,7 @@ warn_of_newer_changes(const HtableMapping *mapping, bool is_standby)
 			(errmsg("foreign table \"%s\" may show changes that are newer than the transaction's snapshot",
 					mapping->relname),
 			 is_standby ? errdetail("The option \"mvcc\" has no effect on a standby.") :
-			 errdetail("The table was moved, or got the option \"mvcc\", after the snapshot was taken."),
+			 errdetail("The table was moved or restored, or got the option \"mvcc\", after the snapshot was taken."),
 			 is_standby ? errhint("Run the transaction on the primary.") : errhint("Begin a new transaction.")));
 }
 

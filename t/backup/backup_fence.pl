@@ -80,7 +80,10 @@ like(said($follower->db, 'DELETE FROM item'), qr/^55000 .*data directory/s, '...
 $follower->finish;
 my $unused = "SELECT count(*) FROM htable_indexes WHERE state = 'unused'";
 $app->restore($physical->db);
+$physical->run("CREATE FOREIGN TABLE original $cells");
 is($physical->value($unused) . $pg->value($unused), '00', "it and its original do not list each other's indexes");
+unlink "$pg->{home}/data/htable_fdw.copied" or die "htable_fdw.copied: $!\n";
+is($pg->value($unused), 0, '... even without the file that an early standby lacks');
 is(faults($pg->db, 'item') . $app->tables($item), 2, 'the original has all its rows and its index');
 
 my $copy = $app->template;
