@@ -77,7 +77,7 @@ my %reads = (
 my @local = qw(fdw_handler fdw_validator keep_cells stat_reset stat_servers_1_7 commit_attempts
 	commit_rows commit_forget mirror_compare
 	mirror_retry mirror_wait mirror_end refuse_change check_index_command check_foreign_key
-	add_parent remove_parent parent_obstacles parent_statements log_moved_key guard_backup_table);
+	add_parent remove_parent parent_obstacles parent_statements log_moved_key guard_backup_table move_blocking_pids);
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
 	. " WHERE starts_with(proname, 'htable_')") } ],
