@@ -111,11 +111,16 @@ is($c->{result}, 5 * SERVERS - 1, 'a scan in key order keeps the order');
 cmp_ok($c->{at_once}, '>=', 32, '... and becomes as wide once its regions prove small');
 
 # Large regions fill the window, so that only a scan that leaves the order of keys keeps its servers busy.
-my ($off, $on) = map {
-	width("SELECT count(*) FROM big WHERE k < '000080000000' AND random() < 2 AND k LIKE '%00'",
-		"BEGIN; SET max_parallel_workers_per_gather = 0; ALTER FOREIGN TABLE big OPTIONS (row_marker 'f:v',"
-		. " element_widths '', exclusive 'on', mvcc '$_')")
-} qw(off on);
+my $two_regions = 'k BETWEEN ' . $sim->key(0, 970_000) . ' AND ' . $sim->key(1, 30_000);
+$sim->set_options("ADD fetch_bytes '128kB'");
+my ($in_order, $off, $on) = map {
+	width("SELECT count(*) FROM big WHERE $two_regions AND random() < 2",
+		"BEGIN; SET htable_fdw.enable_any_order = $_->[0]; ALTER FOREIGN TABLE big OPTIONS (row_marker 'f:v',"
+		. " element_widths '', exclusive 'on', mvcc '$_->[1]', scan_window '1MB')")
+} [qw(off off)], [qw(on off)], [qw(on on)];
+$sim->set_options('DROP fetch_bytes');
+note map {"$_->{rounds} rounds, $_->{calls} calls\n"} $in_order, $off, $on;
+cmp_ok($in_order->{rounds}, '>', 1.3 * $off->{rounds}, 'a scan of large regions gains by leaving the order of keys');
 cmp_ok($on->{rounds}, '<=', 1.1 * $off->{rounds}, 'the option mvcc leaves a scan its concurrency');
 cmp_ok($on->{calls}, '<=', 1.1 * $off->{calls}, '... and its calls');
 
