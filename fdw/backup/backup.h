@@ -165,9 +165,6 @@ extern void htable_restore_replay(const List *tables, Snapshot snapshot);
 /* Raises 42P07 if HBase has a table of this name, unless a failed restore of this database has left it. */
 extern void htable_restore_check_name_is_free(HtableConnection *connection, const char *name);
 
-/* An attribute of the clone's first column family. */
-#define HTABLE_RESTORE_ATTRIBUTE	"htable_fdw.restore"
-
 /* Creates a table from a snapshot, in a way that htable_restore_drop_clones recognizes. */
 extern void htable_restore_clone(HtableConnection *connection, const char *snapshot, const char *name);
 

@@ -119,15 +119,6 @@ is_left_by_failed_move(const char *mark, const char *hbase_name)
 	return has_prefix(mark, psprintf(MOVE_STATE_LOADING " %s ", database_and_table_identity(hbase_name)));
 }
 
-/* A move takes its snapshots while the table is still loading, so their clones have that state too. */
-static bool
-is_restored(HtableConnection *connection, const char *hbase_name)
-{
-	const char *attribute = htable_family_attribute(connection, hbase_name, HTABLE_RESTORE_ATTRIBUTE, false);
-
-	return attribute != NULL && attribute[0] != '\0';
-}
-
 bool
 htable_move_claim_table_name(HtableConnection *connection, const char *hbase_name)
 {
@@ -143,7 +134,8 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 	mark = htable_family_attribute(connection, hbase_name, HTABLE_MOVE_ATTRIBUTE, true);
 	if (mark == NULL)
 		return false;
-	if (!is_left_by_failed_move(mark, hbase_name) || is_restored(connection, hbase_name))
+	/* A move takes its snapshots while the table is still loading, so their clones have that state too. */
+	if (!is_left_by_failed_move(mark, hbase_name) || htable_is_restored_table(connection, hbase_name))
 		reason = has_prefix(mark, MOVE_STATE_COMPLETE) ? "An earlier move that reached its COMMIT has created it." :
 			has_prefix(mark, MOVE_STATE_COPYING) ? "A concurrent move has created it, and may still use it." :
 			"It was not left by a failed move of this database.";

@@ -82,8 +82,16 @@ my $unused = "SELECT count(*) FROM htable_indexes WHERE state = 'unused'";
 $app->restore($physical->db);
 $physical->run("CREATE FOREIGN TABLE original $cells");
 is($physical->value($unused) . $pg->value($unused), '00', "it and its original do not list each other's indexes");
+$pg->session('postgres')->do('CREATE DATABASE unrelated');
+my $unrelated = $pg->session('unrelated');
+$unrelated->do('CREATE EXTENSION htable_fdw');
+$t->make_server($unrelated, 'hbase');
+$unrelated->do($_) for 'CREATE TABLE apart (id int PRIMARY KEY, n int UNIQUE)',
+	"SELECT htable_move('apart', 'hbase', '" . $app->name('apart') . "')", 'DROP FOREIGN TABLE apart';
+is(outcome($unrelated, $unused), 1, '... but a database without backups lists that of a dropped table');
+$unrelated->disconnect;
 unlink "$pg->{home}/data/htable_fdw.copied" or die "htable_fdw.copied: $!\n";
-is($pg->value($unused), 0, '... even without the file that an early standby lacks');
+is($pg->value($unused), 0, 'the original does not need the file that an early standby lacks');
 is(faults($pg->db, 'item') . $app->tables($item), 2, 'the original has all its rows and its index');
 
 my $copy = $app->template;
