@@ -71,7 +71,7 @@ htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_na
 	{
 		const char *name = lfirst(lc);
 
-		if (strcmp(pnstrdup(name, strrchr(name, '.') - name), table_name) == 0)
+		if (strcmp(htable_indexed_table_name(name), table_name) == 0)
 			htable_ddl_drop_table(connection, name, true);
 	}
 }
@@ -106,7 +106,7 @@ has_copy_or_original(HtableConnection *connection)
 static bool
 may_belong_to_copy(HtableConnection *connection, const char *name)
 {
-	const char *indexed = pnstrdup(name, strrchr(name, '.') - name);
+	const char *indexed = htable_indexed_table_name(name);
 	ListCell   *lc;
 
 	foreach(lc, htable_foreign_tables_naming(htable_session_server(connection), indexed))

@@ -552,6 +552,9 @@ extern HtableIndexDefinition *htable_index_definition_named(const List *definiti
 extern bool htable_is_index_id(const char *text);
 extern bool htable_is_index_table_name(const char *name);
 
+/* Returns the name of the HBase table to which such an index table belongs. */
+extern char *htable_indexed_table_name(const char *name);
+
 /* ---- option_files.c: tables of files ---- */
 
 typedef enum HtableFileFormat

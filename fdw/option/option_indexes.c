@@ -217,3 +217,10 @@ htable_is_index_table_name(const char *name)
 	return suffix != NULL && strncmp(suffix, HTABLE_INDEX_TABLE_INFIX, strlen(HTABLE_INDEX_TABLE_INFIX)) == 0 &&
 		htable_is_index_id(suffix + strlen(HTABLE_INDEX_TABLE_INFIX));
 }
+
+char *
+htable_indexed_table_name(const char *name)
+{
+	Assert(htable_is_index_table_name(name));
+	return pnstrdup(name, strrchr(name, '.') - name);
+}

@@ -276,7 +276,7 @@ htable_why_table_is_fenced(Oid serverid, const char *table_name)
 	ListCell   *lc;
 
 	if (htable_is_index_table_name(table_name))
-		table_name = pnstrdup(table_name, strrchr(table_name, '.') - table_name);
+		table_name = htable_indexed_table_name(table_name);
 	if (htable_backup_has_table(serverid, table_name, NULL))
 		return NULL;
 	foreach(lc, marked_tables_named(table_name))
