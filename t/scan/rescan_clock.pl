@@ -52,11 +52,17 @@ sub cost_of
 		kept => sum0(explain_values($plan, 'Kept Rows')) };
 }
 
-sub costs_at_speed
+sub restart_at_speed
 {
 	$db->disconnect;
 	$pg->start(0, $_[0]);
 	$db = $pg->session;
+	return;
+}
+
+sub costs_at_speed
+{
+	restart_at_speed($_[0]);
 	return { map { $_ => cost_of($queries{$_}) } sort keys %queries };
 }
 
@@ -77,7 +83,7 @@ for my $speed (100, 0.01)
 	is_deeply($costs->{$_}, $normal->{$_}, "... $_: the same costs") for sort keys %queries;
 }
 
-costs_at_speed(1);
+restart_at_speed(1);
 $db->do('SET htable_fdw.examined_rows_limit = ' . ROWS * 0.9);
 is(cost_of($queries{'many early matches'})->{kept}, 0, 'cheap runs stay within a budget that the table exceeds');
 $db->do('SET htable_fdw.examined_rows_limit = ' . ROWS * 3.5);
