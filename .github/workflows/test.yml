@@ -87,7 +87,10 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends git ca-certificates curl bzip2
           git config --system --add safe.directory '*'
+      # The package of the last release is built from the history.
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
       # The sandbox fetches an old glibc with micromamba.
       - uses: mamba-org/setup-micromamba@v2
         with:
