@@ -82,6 +82,7 @@ bench_release() {
 bench_on_cluster() {
     with_lock cluster_up_locked
     eval "$(cluster_show_env)"
+    if [[ " $* " == *' --large '* ]]; then bench_release "$(release_last)"; fi
     say "the servers stay up; ./sandbox down --all stops them"
     exec "$ROOT/bench/${1#--}" "${@:2}"
 }

@@ -1,5 +1,5 @@
 # releases.sh - the earlier releases, and their builds from the git history
-# for t/full/mixed_releases.pl, t/full/costs.pl and bench/last-release.
+# for t/full/mixed_releases.pl, t/full/costs.pl and the benchmarks.
 #
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.

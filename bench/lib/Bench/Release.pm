@@ -10,9 +10,9 @@ use HTableNode;
 # With $release, it uses the library that the sandbox has built for that release, and that version's SQL objects.
 sub server
 {
-	my ($release) = @_;
+	my ($release, %settings) = @_;
 	my $pg = HTableNode->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off',
-		client_min_messages => 'error');
+		client_min_messages => 'error', %settings);
 	my $library = 'htable_fdw';
 	if ($release)
 	{
