@@ -323,6 +323,7 @@ htable_backup_drop_tables(void)
 	if (htable_query(schema, "SELECT 1 FROM pg_namespace n JOIN pg_roles r ON r.oid = nspowner "
 					 "WHERE n.oid = $1 AND rolsuper") == NIL)
 		return;
+	htable_record_that_database_has_had_backups();
 	/* The tables go first, so that the notices of CASCADE name only the DBA's own objects. */
 	htable_query(InvalidOid, "DROP TABLE IF EXISTS " HTABLE_BACKUP_SCHEMA ".log, " HTABLE_BACKUP_SCHEMA ".base CASCADE;"
 				 "DROP SCHEMA " HTABLE_BACKUP_SCHEMA " CASCADE");

@@ -3,7 +3,7 @@
  *		The functions behind the view htable_indexes.
  */
 #include "index_ddl.h"
-#include "fdw/redo/redo.h"
+#include "fdw/redo/backup_log.h"
 
 #include "funcapi.h"
 #include "utils/builtins.h"
@@ -76,32 +76,6 @@ htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_na
 	}
 }
 
-static bool
-may_have_indexes(Oid relid)
-{
-	return htable_is_writable(relid) && htable_table_options(relid)->exclusive;
-}
-
-/* Has this database backups, or tables from a restore?  Other databases of the server do not count. */
-static bool
-has_copy_or_original(HtableConnection *connection)
-{
-	ListCell   *lc;
-
-	if (htable_marked_tables() != NIL)
-		return true;
-	if (!htable_directory_has_had_backups())
-		return false;
-	foreach(lc, htable_foreign_tables_of_wrapper(htable_session_server(connection)))
-	{
-		const HtableNamingTable *table = lfirst(lc);
-
-		if (may_have_indexes(table->relid) && htable_is_restored_table(connection, table->table_name))
-			return true;
-	}
-	return false;
-}
-
 /* A database and its physical copies cannot tell their indexes apart by the creator, but by who writes the table. */
 static bool
 may_belong_to_copy(HtableConnection *connection, const char *name)
@@ -111,7 +85,7 @@ may_belong_to_copy(HtableConnection *connection, const char *name)
 
 	foreach(lc, htable_foreign_tables_naming(htable_session_server(connection), indexed))
 	{
-		if (may_have_indexes(lfirst_oid(lc)))
+		if (htable_is_writable(lfirst_oid(lc)) && htable_table_options(lfirst_oid(lc))->exclusive)
 			return false;
 	}
 	return htable_family_attribute(connection, indexed, "", false) != NULL;
@@ -122,14 +96,11 @@ list_unused_tables(void *arg)
 {
 	FunctionCallInfo fcinfo = arg;
 	HtableConnection *connection = htable_session_acquire(PG_GETARG_OID(0), GetUserId());
-	List	   *unused;
-	bool		has_copy;
+	bool		has_copy = htable_database_has_had_backups();
 	ListCell   *lc;
 
 	htable_session_own(connection);
-	unused = htable_unused_index_tables(connection);
-	has_copy = unused != NIL && has_copy_or_original(connection);
-	foreach(lc, unused)
+	foreach(lc, htable_unused_index_tables(connection))
 	{
 		if (!has_copy || !may_belong_to_copy(connection, lfirst(lc)))
 			put_row(fcinfo, (const char *[]) {htable_host_text(lfirst(lc))});

@@ -94,6 +94,10 @@ extern Relation htable_backup_open(HtableBackupRelation which, LOCKMODE mode);
 /* Creates the schema, tables and triggers that are missing.  Returns whether it has created a table. */
 extern bool htable_backup_create_tables(Oid extension_schema);
 
+/* Only a database that has had backups can have a restored copy, or be one.  The record outlasts the tables. */
+extern void htable_record_that_database_has_had_backups(void);
+extern bool htable_database_has_had_backups(void);
+
 extern void htable_log_insert(Relation log, const HtableLogRecord *record);
 
 /* Visits all records in no order.  Each is valid during its call.  Without `reads_actions`, none counts as damaged. */

@@ -78,20 +78,36 @@ like(said($follower->db, 'TABLE item'), qr/^55000 .*data directory/s, 'so is its
 $follower->run('SELECT pg_promote()');
 like(said($follower->db, 'DELETE FROM item'), qr/^55000 .*data directory/s, '... also after its promotion');
 $follower->finish;
+$follower = $physical->sibling($standby_of . $physical->{home}, HTableBackup::SETTINGS);
+$follower->start;
 my $unused = "SELECT count(*) FROM htable_indexes WHERE state = 'unused'";
 $app->restore($physical->db);
-$physical->run("CREATE FOREIGN TABLE original $cells");
+$physical->run('CREATE INDEX by_n ON item (n)', "CREATE FOREIGN TABLE original $cells");
 is($physical->value($unused) . $pg->value($unused), '00', "it and its original do not list each other's indexes");
+eventually(sub { $follower->value(q{SELECT to_regclass('original') IS NOT NULL}) });
+is($follower->value($unused), 0, '... nor does a standby from before the restore');
+$follower->finish;
+for ([ $physical, 'DROP FOREIGN TABLE item, earlier, later CASCADE' ],
+	[ $physical, q{ALTER SERVER hbase OPTIONS (updatable 'false')} ],
+	[ $pg, 'DROP FOREIGN TABLE item, earlier, later CASCADE' ], [ $pg, 'SELECT htable_backup_end()' ],
+	[ $pg, 'DROP SCHEMA htable_backup CASCADE' ])
+{
+	my ($server, $change) = @$_;
+	my $other = $server == $pg ? $physical : $pg;
+	my $index = $other->value(q{SELECT table_name FROM htable_indexes WHERE state = 'valid'}) // die "no index\n";
+	$server->run('BEGIN', $change);
+	is($server->value("$unused AND table_name = '$index'"), 0, "... nor after $change");
+	$server->run('ROLLBACK');
+}
 $pg->session('postgres')->do('CREATE DATABASE unrelated');
 my $unrelated = $pg->session('unrelated');
 $unrelated->do('CREATE EXTENSION htable_fdw');
 $t->make_server($unrelated, 'hbase');
+$unrelated->do('CREATE FOREIGN TABLE "no name" () SERVER hbase; CREATE SCHEMA htable_backup');
 $unrelated->do($_) for 'CREATE TABLE apart (id int PRIMARY KEY, n int UNIQUE)',
 	"SELECT htable_move('apart', 'hbase', '" . $app->name('apart') . "')", 'DROP FOREIGN TABLE apart';
 is(outcome($unrelated, $unused), 1, '... but a database without backups lists that of a dropped table');
 $unrelated->disconnect;
-unlink "$pg->{home}/data/htable_fdw.copied" or die "htable_fdw.copied: $!\n";
-is($pg->value($unused), 0, 'the original does not need the file that an early standby lacks');
 is(faults($pg->db, 'item') . $app->tables($item), 2, 'the original has all its rows and its index');
 
 my $copy = $app->template;
