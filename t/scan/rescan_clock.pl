@@ -116,6 +116,8 @@ $db->do(q{UPDATE pg_class SET reltuples = 100 WHERE relname = 'orders';
 	ALTER TABLE orders OPTIONS (use_remote_estimate 'off')});
 cmp_ok(cost_of($queries{'few early matches'})->{rows}, '<', 1.5 * ROWS,
 	'cheap runs do not repeat an attempt to cache a table that is far larger than its estimate');
+cmp_ok(cost_of(for_each(200, 'SELECT id FROM orders WHERE seller = 25 + x % 5 ORDER BY id LIMIT 1'))->{rows}, '<',
+	4 * ROWS, '... but costly runs repeat it soon');
 
 $db->do('DROP INDEX by_customer, by_created');
 $db->disconnect;
