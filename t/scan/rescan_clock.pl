@@ -52,6 +52,14 @@ sub cost_of
 		kept => sum0(explain_values($plan, 'Kept Rows')) };
 }
 
+# For runs that end while their scan reads ahead.  That response normally goes uncounted, but it counts if the backend
+# is descheduled right after the request.  So this returns the median of three samples.
+sub usual_cost_of
+{
+	my ($sql) = @_;
+	return (sort { $a->{rows} <=> $b->{rows} } map { cost_of($sql) } 1 .. 3)[1];
+}
+
 sub restart_at_speed
 {
 	$db->disconnect;
@@ -63,7 +71,7 @@ sub restart_at_speed
 sub costs_at_speed
 {
 	restart_at_speed($_[0]);
-	return { map { $_ => cost_of($queries{$_}) } sort keys %queries };
+	return { map { $_ => (/adaptive/ ? \&usual_cost_of : \&cost_of)->($queries{$_}) } sort keys %queries };
 }
 
 is(outcome($db, $queries{$_}), outcome($db, $queries{$_} =~ s/orders/twin/r), "$_: the rows of a local table")
@@ -110,7 +118,8 @@ sub make_cells
 make_cells(@$_) for [ wide => 1000 ], [ narrow => 2 ];
 isnt(cost_of(for_each(20, 'SELECT k FROM wide WHERE v = 19000 + x LIMIT 1'))->{kept}, 0,
 	'few HBase rows with many cells count as costly');
-cmp_ok(cost_of(for_each(3, 'SELECT k FROM narrow WHERE v = x LIMIT 1'))->{rows}, '<', 1000, '... but not narrow ones');
+cmp_ok(usual_cost_of(for_each(3, 'SELECT k FROM narrow WHERE v = x LIMIT 1'))->{rows}, '<', 1000,
+	'... but not narrow ones');
 
 $db->do(q{UPDATE pg_class SET reltuples = 100 WHERE relname = 'orders';
 	ALTER TABLE orders OPTIONS (use_remote_estimate 'off')});
