@@ -76,6 +76,30 @@ htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_na
 	}
 }
 
+/* A dump that is restored in place loses the record of backups.  Then the present tables are the only evidence. */
+static bool
+may_have_copy_or_original(HtableConnection *connection)
+{
+	List	   *names = NIL;
+	ListCell   *lc;
+
+	if (htable_database_has_had_backups() || htable_marked_tables() != NIL)
+		return true;
+	foreach(lc, htable_directory_has_had_backups() ? htable_indexed_tables() : NIL)
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (table->serverid == htable_session_server(connection))
+			names = lappend(names, pstrdup(table->table_name));
+	}
+	foreach(lc, names)
+	{
+		if (htable_is_restored_table(connection, lfirst(lc)))
+			return true;
+	}
+	return false;
+}
+
 /* A database and its physical copies cannot tell their indexes apart by the creator, but by who writes the table. */
 static bool
 may_belong_to_copy(HtableConnection *connection, const char *name)
@@ -96,11 +120,14 @@ list_unused_tables(void *arg)
 {
 	FunctionCallInfo fcinfo = arg;
 	HtableConnection *connection = htable_session_acquire(PG_GETARG_OID(0), GetUserId());
-	bool		has_copy = htable_database_has_had_backups();
+	List	   *unused;
+	bool		has_copy;
 	ListCell   *lc;
 
 	htable_session_own(connection);
-	foreach(lc, htable_unused_index_tables(connection))
+	unused = htable_unused_index_tables(connection);
+	has_copy = unused != NIL && may_have_copy_or_original(connection);
+	foreach(lc, unused)
 	{
 		if (!has_copy || !may_belong_to_copy(connection, lfirst(lc)))
 			put_row(fcinfo, (const char *[]) {htable_host_text(lfirst(lc))});

@@ -193,7 +193,7 @@ create_missing_triggers(HtableBackupRelation which, Oid relid, Oid guard)
 
 /*
  * That a database has had backups is recorded as the comment of the column that it affects, htable_indexes.state.  The
- * comment outlasts the tables, and reaches exactly the physical copies, since pg_dump omits members of extensions.
+ * comment outlasts the tables and reaches standbys, but no dump.  An update script must not drop that view.
  */
 static ObjectAddress
 column_with_record_of_backups(void)
@@ -224,8 +224,8 @@ htable_record_that_database_has_had_backups(void)
 	if (column.objectSubId <= 0 || htable_database_has_had_backups())
 		return;
 	CreateComments(column.objectId, column.classId, column.objectSubId,
-				   "This database has had backups. While this comment exists, indexes that may belong to a copy "
-				   "are not listed as unused.");
+				   "This database has had backups. Do not remove this comment: it keeps the indexes of a copy or of "
+				   "the original from being listed as unused.");
 	CommandCounterIncrement();
 }
 

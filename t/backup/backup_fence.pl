@@ -90,7 +90,8 @@ $follower->finish;
 for ([ $physical, 'DROP FOREIGN TABLE item, earlier, later CASCADE' ],
 	[ $physical, q{ALTER SERVER hbase OPTIONS (updatable 'false')} ],
 	[ $pg, 'DROP FOREIGN TABLE item, earlier, later CASCADE' ], [ $pg, 'SELECT htable_backup_end()' ],
-	[ $pg, 'DROP SCHEMA htable_backup CASCADE' ])
+	[ $pg, 'DROP SCHEMA htable_backup CASCADE' ],
+	map { [ $_, 'COMMENT ON COLUMN htable_indexes.state IS NULL' ] } $physical, $pg)
 {
 	my ($server, $change) = @$_;
 	my $other = $server == $pg ? $physical : $pg;
