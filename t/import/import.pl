@@ -35,10 +35,14 @@ is($db->selectrow_array('SELECT count(*) FROM information_schema.foreign_tables'
 $db->do("DROP FOREIGN TABLE $_") for @tables;
 
 # what the connection itself needs was sent the first time
+my (undef, $before_list) = sent();
+$db->do($import =~ s/LIMIT TO \(.*?\)/LIMIT TO (none_of_them)/r);
 my ($rpcs, $bytes) = sent();
+# An import also receives the names of all tables, including those of other tests.
+my $list_bytes = $bytes - $before_list;
 $db->do($import);
 my ($more_rpcs, $more_bytes) = sent();
-cmp_ok($more_bytes - $bytes, '<', TABLES * SAMPLE * (ROW_BYTES + PROBE_BYTES), 'of each table no more is sent than its sample and the keys that place it');
+cmp_ok($more_bytes - $bytes - $list_bytes, '<', TABLES * SAMPLE * (ROW_BYTES + PROBE_BYTES), 'of each table no more is sent than its sample and the keys that place it');
 cmp_ok($more_rpcs - $rpcs, '<=', TABLES * 2 * (3 + SAMPLE) + 2, 'by at most two calls for each of its regions and sampled rows');
 
 # ---- the other name of the catalogue ----
