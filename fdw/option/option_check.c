@@ -182,6 +182,23 @@ htable_check_reason(const char *value, const char **must)
 	return value[0] == '\0' ? "The value is empty." : NULL;
 }
 
+/* redo/backup_originals.c describes the format.  A slip in editing it must not end the protection unnoticed. */
+const char *
+htable_check_original_tables(const char *value, const char **must)
+{
+	int			length = 1;
+
+	*must = "a list that htable_restore has written";
+	if (value[0] != '1')
+		return "Its format is unknown.";
+	for (const char *rest = value + 1; *rest != '\0' && length > 0; rest += length)
+	{
+		length = 0;
+		(void) sscanf(rest, "; %*[0-9]%*[ ]%*[^; ]%*[ ]%*[^; ]%n", &length);
+	}
+	return length > 0 ? NULL : "Each entry must have a semicolon, a cluster ID, and the names of a table and its clone.";
+}
+
 /* htable_move_back parses the members. */
 const char *
 htable_check_definition(const char *value, const char **must)

@@ -75,6 +75,7 @@ extern const char *htable_check_snapshot(const char *value, const char **must);
 extern const char *htable_check_principal(const char *value, const char **must);
 extern const char *htable_check_service(const char *value, const char **must);
 extern const char *htable_check_reason(const char *value, const char **must);
+extern const char *htable_check_original_tables(const char *value, const char **must);
 extern const char *htable_check_definition(const char *value, const char **must);
 extern const char *htable_check_families(const char *value, const char **must);
 extern const char *htable_check_entries(const char *value, const char **must);
