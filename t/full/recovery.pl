@@ -1,6 +1,6 @@
-# recovery.pl - the recipes of docs/operate/recovery.md work on real copies of a server.
+# recovery.pl - the manual's recipes for recovery, failover and logical replication work on real copies of a server.
 #
-# The page's code blocks run as printed.
+# The pages' code blocks run as printed.
 use strict;
 use warnings;
 
@@ -11,17 +11,21 @@ use File::Temp;
 use HTableBackup qw(faults);
 use HTableNode qw(eventually);
 use HTableTest;
+use HTableUtils qw(text_of);
+use POSIX ();
 use Test::More;
 
 my $t = HTableTest->begin('recovery');
 
-# For each section of the page, its code blocks as shell commands; and the blocks that have not run yet.
+# For each section of the pages, its code blocks as shell commands; and the blocks that have not run yet.
 my (%recipes, %unused);
+for my $page (qw(recovery without-backups failover replication))
 {
-	open my $file, '<', "$FindBin::RealBin/../../docs/operate/recovery.md" or die "recovery.md: $!\n";
-	my (undef, %sections) = split /^## (.*)\n/m, do { local $/; readline $file };
+	my ($opening, %sections) = split /^## (.*)\n/m, text_of("$FindBin::RealBin/../../docs/operate/$page.md");
+	$sections{$page} = $opening;
 	while (my ($title, $text) = each %sections)
 	{
+		die "two sections are named $title\n" if $recipes{$title};
 		while ($text =~ /^ *```(\w*)\n(.*?)^ *```\n/msg)
 		{
 			my $number = push @{ $recipes{$title} },
@@ -125,11 +129,11 @@ $primary->run($mirror);
 subtest 'a staging copy leaves production alone' => sub {
 	my $before = orders($primary);
 	my $copy = $primary->base_backup;
-	follow($copy, 'Tables without a backup');
+	follow($copy, 'A read-only copy');
 	$copy->start;
 	is(orders($copy), $before, 'it reads HBase');
 	like($copy->refusal($_), qr/^25006/, "refused: $_") for 'UPDATE orders SET n = 0', 'DELETE FROM event';
-	follow($copy, 'Tables without a backup', 2);
+	follow($copy, 'A read-only copy', 2);
 	is($copy->refusal('UPDATE orders SET n = 0'), 'no error', 'the local table can be changed');
 	is(orders($primary), $before, "production's rows are unchanged");
 	add_rows($primary);
@@ -143,7 +147,7 @@ subtest 'a standby that lags takes over' => sub {
 	$primary->stop('immediate');
 	$standby->run('SELECT pg_promote()');
 	advance_sequences($standby);
-	follow($primary, 'Tables without a backup');
+	follow($primary, 'A read-only copy');
 	$primary->start;
 	is(inserts($primary), '25006 25006 25006', 'the old primary starts read-only');
 	ok($standby->follows('orders', 'orders_here'), 'the mirror follows');
@@ -158,7 +162,7 @@ subtest 'point-in-time recovery' => sub {
 		"INSERT INTO note VALUES ('lost')");
 	add_rows($primary);
 	$primary->run('SELECT pg_switch_wal()');
-	follow($copy, 'Tables without a backup');
+	follow($copy, 'A read-only copy');
 	$copy->shell('touch data/recovery.signal');
 	$copy->start;
 	await_primary($copy);
@@ -167,7 +171,7 @@ subtest 'point-in-time recovery' => sub {
 	discard($primary);
 	$primary = $copy;
 	follow($primary, 'Sequences');
-	follow($primary, 'Tables without a backup', 3);
+	follow($primary, 'Replacing the server');
 	is(inserts($primary), 'ok ok ok', 'INSERT works again');
 	ok($primary->follows('orders', 'orders_here'), 'the mirror follows');
 };
@@ -230,25 +234,63 @@ my $app = HTableBackup->new($t, wal_keep_size => '256MB');
 my $site = File::Temp->newdir;
 my $hbase_root = "$ENV{HTABLE_SANDBOX}/hbase/data/root";
 my $orders = $app->name('orders');
+my %is_noted;
 
-# Runs a block as this user, who may read HBase's jars and files, and with the test's own names in HBase.
+# Runs a block as this user, who may read HBase's jars and files, and with the test's own names in HBase.  %names maps
+# further texts of the block to their replacements.
 sub operate
 {
-	my ($pg, $title, $number) = @_;
+	my ($pg, $title, $number, %names) = @_;
 	$number //= 1;
 	local @ENV{qw(PGHOST PGPORT PGUSER PGOPTIONS)} = ($pg->{home}, 5432, 'postgres', '-c client_min_messages=error');
 	local $_ = $recipes{$title}[ $number - 1 ];
 	delete $unused{"$title $number"};
 	s{hdfs://other-site/backup}{file://$site}g;
 	s{hdfs://new-cluster/hbase}{file://$hbase_root}g;
-	s/htable_restore\('\K\w+/$app->new_namespace/e;
-	s/'orders'/'$orders'/;
+	s/htable_restore\('\K/$app->{prefix}/;
+	s/'orders\b/'$orders/g;
+	for my $text (keys %names) { s/\Q$text/$names{$text}/ or die "$title lacks $text\n" }
 	$pg->db->disconnect;
 	my $printed = qx{exec 2>&1; set -e; cd $pg->{home}; psql() { command psql -X -v ON_ERROR_STOP=1 "\$@"; }
 		hbase() { java \$JAVA_OPTS -cp "\$HBASE_CLASSPATH:\$HTABLE_CLASSES/last" "\$@" \\
 			--mappers 1 --no-checksum-verify; }\n$_};
 	ok($? == 0, "$title: the recipe runs") or diag $printed;
+	push @{ $app->{namespaces} }, grep { !$is_noted{$_}++ } map { /^(.*):/ } $app->tables($app->{prefix});
 	return $printed;
+}
+
+sub namespace_of
+{
+	return scalar $_[0]->selectrow_array(q{SELECT substring(ftoptions::text, 'table_name=(\w+):') FROM pg_foreign_table}
+		. q{ WHERE ftrelid = 'orders'::regclass});
+}
+
+# Runs code while another session keeps updating a row of orders and of its twin.
+sub beside_a_writer
+{
+	my ($pg, $code) = @_;
+	my ($stop, $counter) = ("$site/stop", 'SELECT n FROM orders_twin WHERE id = 1');
+	my $before = $pg->value($counter);
+	my $writer = fork // die "fork: $!\n";
+	POSIX::_exit(eval {
+		my $db = $pg->session;
+		$db->do(join ';', map {"UPDATE $_ SET n = n + 1 WHERE id = 1"} qw(orders orders_twin)) until -e $stop;
+		1;
+	} ? 0 : 1) if !$writer;
+	eventually(sub { $pg->value($counter) > $before });
+	$code->();
+	mkdir $stop;
+	waitpid $writer, 0;
+	is($?, 0, 'the writer has had no error');
+	return rmdir $stop;
+}
+
+sub has_caught_up
+{
+	my ($subscriber, $publisher) = @_;
+	my $end = $publisher->value('SELECT pg_current_wal_flush_lsn()');
+	return eventually(sub { $subscriber->value(q{SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel}) })
+		&& eventually(sub { $publisher->value("SELECT bool_and(replay_lsn >= '$end') FROM pg_stat_replication") });
 }
 
 sub recovered
@@ -263,6 +305,9 @@ sub recovered
 }
 
 $primary = $app->{pg};
+$primary->run('CREATE SCHEMA htable', 'ALTER EXTENSION htable_fdw SET SCHEMA htable',
+	'ALTER DATABASE app SET search_path = "$user", public, htable');
+$primary->db->disconnect;
 $app->move('orders', 'id serial PRIMARY KEY, n int', 'CREATE INDEX ON orders@ (n)',
 	'INSERT INTO orders@ (n) SELECT generate_series(1, 500)');
 operate($primary, 'The nightly backup');
@@ -273,11 +318,22 @@ my ($for_accident, $for_disaster) = map { $primary->base_backup(@settings) } 1, 
 $app->both('UPDATE orders@ SET n = -n WHERE id % 9 = 0');
 
 subtest 'a staging copy has its own tables' => sub {
-	operate($primary, 'A staging copy');
-	my $staging = $primary->session('staging');
-	is(faults($staging, 'orders'), '', 'it has the rows');
-	$staging->do('DELETE FROM orders');
-	is(faults($primary->db, 'orders'), '', 'production keeps its own');
+	my @tables_before = $app->tables($app->{prefix});
+	my %namespaces;
+	for my $round (qw(first refreshed))
+	{
+		beside_a_writer($primary, sub { operate($primary, 'A staging copy') });
+		my $staging = $primary->session('staging');
+		my $namespace = namespace_of($staging);
+		is(faults($staging, 'orders') . $staging->selectrow_array('SELECT count(*) FROM orders'), 500,
+			"the $round copy has the rows");
+		ok(!$namespaces{$namespace}++, '... in a new namespace');
+		$staging->do('DELETE FROM orders');
+		$staging->disconnect;
+		operate($primary, 'A staging copy', 2, staging_20270104_020000 => $namespace);
+		is_deeply([ $app->tables($app->{prefix}) ], \@tables_before, 'its tables are removed');
+		is(faults($primary->db, 'orders') . $app->obstacle, '', 'production keeps its rows and its backup');
+	}
 };
 
 subtest 'an accident is undone' => sub {
@@ -306,7 +362,7 @@ subtest 'all is lost but the exported snapshots and the backup of PostgreSQL' =>
 
 subtest 'pg_upgrade with backups' => sub {
 	$primary->stop;
-	my $other = $primary->sibling($initdb, HTableBackup::SETTINGS);
+	my $other = $primary->sibling($initdb, HTableBackup::SETTINGS, wal_level => 'logical');
 	ok($other->shell(qq{pg_upgrade --no-sync -b "\$(pg_config --bindir)" -d $primary->{home}/data -D data}), 'it runs')
 		or diag($other->printed);
 	($primary = $app->{pg} = $other)->start;
@@ -324,6 +380,90 @@ subtest 'a dump with rows fills a new cluster' => sub {
 	$primary->{database} = 'postgres';
 	operate($primary, 'A dump with rows');
 	is(faults($primary->session('app'), 'orders'), '', 'it has the rows and their index');
+	$primary->db->disconnect;
+	$primary->{database} = 'app';
+};
+
+subtest 'an upgrade by logical replication' => sub {
+	my $add = 'WITH c AS (INSERT INTO customer DEFAULT VALUES RETURNING id),'
+		. ' i AS (INSERT INTO invoice (customer) TABLE c RETURNING *) INSERT INTO invoice_hbase_twin TABLE i';
+	$primary->run('CREATE TABLE customer (id serial PRIMARY KEY)');
+	$app->move('invoice', 'id bigserial PRIMARY KEY, customer int REFERENCES customer');
+	$primary->run('ALTER TABLE invoice_twin DROP CONSTRAINT invoice_twin_customer_fkey',
+		'ALTER TABLE invoice_twin RENAME TO invoice_hbase_twin', $add, "SELECT htable_add_parent('invoice')");
+	my $new = $primary->sibling($initdb, HTableBackup::SETTINGS, wal_level => 'logical');
+	my @old = ('host=old-server' => "host=$primary->{home} port=5432 user=postgres");
+	$new->start;
+	$new->{database} = 'postgres';
+	beside_a_writer($primary, sub { operate($new, 'A major upgrade', 1, @old) });
+	$app->note_snapshots;
+	$new->db->disconnect;
+	$new->{database} = 'app';
+	like($new->refusal('DELETE FROM orders'), qr/^55000/, 'the subscriber is fenced');
+	$primary->run(($add) x 50);
+	$app->both('UPDATE orders@ SET n = n + 1000 WHERE id % 7 = 0');
+	ok(has_caught_up($new, $primary), 'it catches up');
+	ok(eventually(sub { $primary->value('SELECT count(*) = 0 FROM htable_incomplete_commits') }), 'all is sent');
+	operate($new, 'A major upgrade', 2, @old);
+	discard($primary);
+	$primary = $app->{pg} = $new;
+	operate($primary, 'The fence');
+	$app->note_snapshots;
+	follow($primary, 'Statistics and indexes');
+	is($primary->refusal($add), 'no error', 'the sequences go on');
+	is(faults($primary->db, 'orders', 'invoice_hbase') . $app->obstacle, '', 'rows, index and backup are right');
+	is($primary->value('SELECT count(*) FROM invoice JOIN customer c ON c.id = customer'), 52, 'the tables agree');
+	like($primary->refusal($_), qr/^23503/, "the foreign key refuses $_")
+		for 'INSERT INTO invoice (customer) VALUES (-1)', 'DELETE FROM customer';
+};
+
+subtest 'PostgreSQL is lost with its last COMMITs' => sub {
+	$app->both('INSERT INTO orders@ VALUES (1000, 1)');
+	my $restored = $primary->base_backup(HTableBackup::SETTINGS);
+	my $archived = orders($primary);
+	$app->both('INSERT INTO orders@ (n) VALUES (1)', 'DELETE FROM orders@ WHERE id < 9', 'UPDATE orders@ SET n = 0');
+	$primary->run('WITH c AS (INSERT INTO customer DEFAULT VALUES RETURNING id)'
+		. ' INSERT INTO invoice (customer) TABLE c');
+	discard($primary);
+	($primary = $app->{pg} = $restored)->start;
+	like($primary->refusal('TABLE orders'), qr/^55000 .*htable_restore/s, 'the restored server is fenced');
+	operate($primary, 'The loss of PostgreSQL');
+	$app->note_snapshots;
+	is(orders($primary), $archived, 'it has the rows of its own last COMMIT');
+	is(faults($primary->db, 'orders', 'invoice_hbase') . $app->obstacle, '', '... their index, no orphan, a backup');
+	is($primary->refusal('INSERT INTO orders (n) VALUES (1); INSERT INTO orders_twin VALUES (lastval(), 1)'),
+		'no error', 'INSERT works');
+};
+
+subtest 'the recovered server drops the abandoned tables' => sub {
+	my @others = grep { index($_, $orders) != 0 } $app->tables($app->{prefix});
+	is(scalar $app->tables($orders), 2, 'the original and its index exist');
+	operate($primary, 'Retiring the original tables');
+	is_deeply([ $app->tables($app->{prefix}) ], \@others, 'only these are gone');
+	is(faults($primary->db, 'orders') . $app->obstacle, '', 'the server keeps its rows and its backup');
+};
+
+subtest 'a subscriber stores inserted rows in HBase' => sub {
+	my $publisher = $primary->sibling($initdb, HTableBackup::SETTINGS, wal_level => 'logical');
+	my $columns = '(id bigint PRIMARY KEY, url text)';
+	$publisher->{database} = 'postgres';
+	$publisher->start;
+	$publisher->run("CREATE TABLE click $columns", "INSERT INTO click VALUES (1, 'copied')",
+		'CREATE PUBLICATION clicks FOR TABLE click');
+	$primary->run("CREATE TABLE click_archive $columns",
+		"SELECT htable_move('click_archive', 'hbase', '" . $app->name('click') . q{')});
+	$app->note_snapshots;
+	follow($primary, 'Subscribing');
+	$primary->run("CREATE SUBSCRIPTION clicks CONNECTION 'host=$publisher->{home} port=5432 user=postgres'"
+		. ' PUBLICATION clicks');
+	ok(has_caught_up($primary, $publisher), 'the first copy ends');
+	$publisher->run("INSERT INTO click VALUES (2, 'streamed')");
+	ok(has_caught_up($primary, $publisher), 'the subscriber follows');
+	is($primary->value(q{SELECT string_agg(url, ' ' ORDER BY id) FROM click_archive}), 'copied streamed',
+		'the moved table has the rows');
+	is($primary->value('SELECT count(*) FROM click'), 0, 'the local table stays empty');
+	$primary->run('DROP SUBSCRIPTION clicks');
+	discard($publisher);
 };
 
 is(join(', ', sort keys %unused), '', 'every recipe has run');

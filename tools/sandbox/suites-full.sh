@@ -47,7 +47,7 @@ orm_indexes      servers              index migrations of Django and Active Reco
 orm_keys         servers              SQLAlchemy, Alembic, Django, Active Record and pgjdbc on a parent with a primary key
 application_keys servers              Django and MLflow on moved tables with foreign keys
 mixed_releases   servers              sessions of earlier releases beside this one, and the upgrade
-recovery         servers              the recipes of docs/operate/recovery.md
+recovery         servers              the manual's recipes for recovery, failover and logical replication
 postgres_files   servers              PostgreSQL's regression files
 isolation        servers              PostgreSQL's isolation specs
 storage          servers,tools        t/full/storage.pl on HDFS and S3
