@@ -61,7 +61,9 @@ is(faults($pg->db, 'item'), '', 'the original is unchanged');
 $app->move('late', 'id int PRIMARY KEY', 'INSERT INTO late@ VALUES (1)');
 $app->note_snapshots;
 $app->drop_tables($app->name($_)) for qw(item late);
-is(said($pg->db, 'CALL htable_restore()') . faults($pg->db, qw(item late)), '', 'lost tables return under their names');
+like(said($pg->db, 'CALL htable_restore()'), qr/\AWARNING.* may have existed before\nDETAIL.*\nHINT.*\n\z/,
+	'a restore warns of reusing their names');
+is(faults($pg->db, qw(item late)), '', 'lost tables return under their names');
 $pg->run('DROP FOREIGN TABLE late');
 is(state_of($pg->db, "SELECT htable_move('late_twin', 'hbase', '" . $app->name('late') . "')"), '42P07',
 	'... and are not taken for those of failed moves');

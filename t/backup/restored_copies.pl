@@ -102,7 +102,7 @@ subtest "the manual's recipes leave production alone" => sub {
 		for (split /;\s/, $recipe =~ s/^--.*\n//mgr)
 		{
 			my $is_change = s/$names_table\K[^']+/$shipment/;
-			next unless $is_change || s/(?:DROP FOREIGN TABLE (?:IF EXISTS )?|htable_move_back\(')\K$name\b[\w, ]*/shipment/;
+			next unless $is_change || s/(?:DROP FOREIGN TABLE |htable_move_back\(')\K$name\b[\w, ]*/shipment/;
 			$copy->do('SAVEPOINT statement');
 			my $said = said($copy, s/'cf'/'d'/r =~ s/, htable_split_keys.*/)/r);
 			like($said, !$is_change ? qr/^(?!\w{5} ERROR)/ : /create_table/ ? qr/^42P07/ : $refused, s/\s+/ /gr);

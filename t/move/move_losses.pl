@@ -37,6 +37,7 @@ subtest 'a move into cells says that mvcc cannot apply' => sub {
 };
 
 subtest 'a move warns of the slots that lose the table' => sub {
+	plan skip_all => 'this PostgreSQL lacks the plugin test_decoding' if said($pg->db, q{LOAD 'test_decoding'});
 	$pg->session('postgres')->do(q{SELECT pg_create_logical_replication_slot('elsewhere', 'test_decoding')});
 	$pg->run(q{SELECT pg_create_logical_replication_slot('native', 'pgoutput')});
 	unlike(move($pg->db, $plain, 'first'), qr/slot/, 'not of those of pgoutput or of other databases');

@@ -71,7 +71,8 @@ $t->make_server($db, 'complete', znode_parent => '/hbase', hosts => 'one=127.0.0
 	operation_timeout => '1min', max_response_size => '64MB', fetch_bytes => '1MB', keep_connections => 'off', full_scan => 'warn',
 	scan_window => '4MB', scan_concurrency => 2, past_reads => 'warn', delete_timestamp => 'cell', use_remote_estimate => 'off', analyze_size => '16MB', async_capable => 'off',
 	updatable => 'on', truncatable => 'off', weak_write_check => 'on', bulk_storage => 'files', bulk_url => 'file:///no/folder', bulk_skips_peers => 'on', batch_size => 500,
-	move_layout => 'packed', mvcc => 'on', compression => 'GZ', unbuilt_indexes => 'on');
+	move_layout => 'packed', mvcc => 'on', compression => 'GZ', unbuilt_indexes => 'on',
+	original_tables => '1; 0 original clone');
 $db->do("ALTER USER MAPPING FOR CURRENT_USER SERVER complete OPTIONS (ADD user 'it''s me')");
 $db->do(<<"SQL");
 CREATE FOREIGN TABLE "People of ""HBase""" (
