@@ -65,5 +65,19 @@ for ([ $cold, 'a copy of the files' ], [ $pg->base_backup(HTableBackup::SETTINGS
 }
 is(faults($pg->db, 'item'), '', 'the original has its rows');
 
+# A file system may give the restored files the inode numbers of the removed ones.
+$pg->stop;
+$pg->shell('tar cf cold.tar data') or die $pg->printed;
+for my $round (1 .. 2)
+{
+	$pg->shell('rm -rf data; tar xf cold.tar') or die $pg->printed;
+	$pg->start;
+	like(said($pg->db, 'DELETE FROM item'), qr/^55000 .*has been copied/s, "a backup in its place is fenced ($round)");
+	said($pg->db, 'SELECT htable_backup_take_over()');
+	$pg->stop;
+	$pg->shell('tar cf cold.tar data') or die $pg->printed;
+}
+$pg->start;
+
 $app->finish;
 done_testing();

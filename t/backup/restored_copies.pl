@@ -54,6 +54,7 @@ subtest 'a restored copy changes no original' => sub {
 		"SELECT htable_alter_family('hbase', '$index', 'add', 'e')", "SELECT htable_split('hbase', '$item', 'k')",
 		"SELECT htable_set_endpoint('hbase', '$item', 'multirow', false)", "SELECT htable_flush('hbase', '$item')",
 		"SELECT htable_compact('hbase', '$item')",
+		"$declare 'transaction', exclusive 'true'); CREATE INDEX ON original (v)",
 		map { ("$declare 'through'); $_", "$declare 'transaction'); $_") } 'TRUNCATE original', 'DELETE FROM original',
 		q{INSERT INTO original VALUES ('k', 'v')}, q{UPDATE original SET v = 'v' WHERE k = '\x80000001'};
 	$copy->do("$declare 'transaction')");
@@ -64,7 +65,9 @@ subtest 'a restored copy changes no original' => sub {
 	like(said($copy, drop($item)), $refused, '... and then still not the original');
 	like(said($copy, qq{SELECT htable_create_table('hbase', '$item', '"d"')}), qr/^42P07/, 'it cannot replace it');
 	$t->make_server($copy, 'second');
-	like(said($copy, drop($item, 'second')), $refused, 'another foreign server makes no difference');
+	$copy->do('CREATE ROLE application; ALTER SERVER hbase OWNER TO application');
+	like(said($copy, drop($item, 'second')), $refused, "another owner's foreign server makes no difference");
+	$copy->do('ALTER SERVER hbase OWNER TO postgres');
 
 	$pg->shell("createdb -U postgres dumped; pg_dump -U postgres $copy->{pg_db} | psql -Xq -U postgres dumped");
 	like(said($pg->session('dumped'), drop($item)), $refused, 'a dump of the copy remembers the originals');
@@ -113,7 +116,7 @@ subtest "the manual's recipes leave production alone" => sub {
 	is(production(), $before, 'production keeps its rows and settings');
 };
 
-subtest 'the option is checked, and binds only the servers of its owner' => sub {
+subtest 'the option is checked, and stops no writes of other owners' => sub {
 	my $db = $app->template;
 	$app->restore($db);
 	is(state_of($db, "ALTER SERVER hbase OPTIONS (SET original_tables '$_')"), '22023', "'$_' is refused")

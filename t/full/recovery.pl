@@ -449,7 +449,7 @@ subtest 'a subscriber stores inserted rows in HBase' => sub {
 	$publisher->{database} = 'postgres';
 	$publisher->start;
 	$publisher->run("CREATE TABLE click $columns", "INSERT INTO click VALUES (1, 'copied')",
-		'CREATE PUBLICATION clicks FOR TABLE click');
+		q{CREATE PUBLICATION clicks FOR TABLE click WITH (publish = 'insert')});
 	$primary->run("CREATE TABLE click_archive $columns",
 		"SELECT htable_move('click_archive', 'hbase', '" . $app->name('click') . q{')});
 	$app->note_snapshots;
@@ -459,7 +459,9 @@ subtest 'a subscriber stores inserted rows in HBase' => sub {
 	ok(has_caught_up($primary, $publisher), 'the first copy ends');
 	$publisher->run("INSERT INTO click VALUES (2, 'streamed')");
 	ok(has_caught_up($primary, $publisher), 'the subscriber follows');
-	is($primary->value(q{SELECT string_agg(url, ' ' ORDER BY id) FROM click_archive}), 'copied streamed',
+	$publisher->run('DELETE FROM click', "INSERT INTO click VALUES (2, 'streamed'), (3, 'later')");
+	ok(has_caught_up($primary, $publisher), '... also if a row arrives again');
+	is($primary->value(q{SELECT string_agg(url, ' ' ORDER BY id) FROM click_archive}), 'copied streamed later',
 		'the moved table has the rows');
 	is($primary->value('SELECT count(*) FROM click'), 0, 'the local table stays empty');
 	$primary->run('DROP SUBSCRIPTION clicks');

@@ -76,6 +76,10 @@ subtest 'a subscription warns of foreign partitions' => sub {
 	like(said($subscriber, "CREATE SUBSCRIPTION s CONNECTION 'host=$pg->{home} port=5432 dbname=app user=postgres'"
 		. ' PUBLICATION p WITH (create_slot = false, copy_data = false)'), $warning, 'when it is created');
 	like(said($subscriber, 'ALTER SUBSCRIPTION s REFRESH PUBLICATION'), $warning, 'when it is refreshed');
+	my $locker = $pg->session($subscriber->{pg_db});
+	$locker->do('BEGIN; LOCK TABLE ONLY own');
+	unlike(said($subscriber, q{SET lock_timeout = '5s'; ALTER SUBSCRIPTION s ENABLE}), qr/ERROR/, 'it locks no table');
+	$locker->disconnect;
 };
 
 sub is_applied
@@ -97,6 +101,20 @@ subtest 'a subscriber truncates only its own tables' => sub {
 	$pg->run('TRUNCATE item; INSERT INTO item VALUES (1), (2)');
 	ok(eventually(sub { $pg->logged =~ /a subscription cannot truncate/ }), "that of the publisher's table fails");
 	is($pg->value('SELECT count(*) FROM item'), 2, '... which keeps its rows');
+	$pg->run("ALTER DATABASE $subscriber->{pg_db} SET htable_fdw.replicated_truncate = on");
+	ok(eventually(sub { $pg->value('SELECT count(*) FROM item') == 0 }), 'a setting allows it');
+	$subscriber->do('ALTER SUBSCRIPTION s DISABLE');
+};
+
+subtest 'a physical copy has not moved the tables itself' => sub {
+	$pg->run('INSERT INTO item VALUES (3)', q{SELECT pg_create_logical_replication_slot('physical', 'pgoutput')});
+	my $copy = $pg->copy(HTableBackup::SETTINGS);
+	said($copy->db, "CREATE SUBSCRIPTION physical CONNECTION 'host=$pg->{home} port=5432 dbname=app user=postgres'"
+		. ' PUBLICATION p WITH (create_slot = false, copy_data = false)');
+	$pg->run('TRUNCATE item; INSERT INTO item VALUES (1), (2)');
+	ok(eventually(sub { $copy->logged =~ /a subscription cannot truncate/ }), 'it refuses the TRUNCATE');
+	is($pg->value('SELECT count(*) FROM item'), 2, 'the publisher keeps its rows');
+	$copy->finish;
 };
 
 $app->finish;
