@@ -50,7 +50,7 @@ SELECT array_agg(c) AS conditions FROM unnest(ARRAY['f = ''cf''', 'f = ''nope'''
 CREATE TABLE probed AS SELECT * FROM probe('c', 'l', :'conditions');
 SELECT condition, rows, same, ranges, pushed FROM probed;
 SELECT :'before_2_3' OR string_agg(coalesce(sent::text, ''), ' ') =
-  '3 0 0  5 4 3 0 3 4 3 3 2 0 5 0 2 1 5 5 5 1 4 3 0 4 2 1 5 5 5 1 1 0 5 5 5 0 2 2 3 2 3 0 0 5 4 5 2 1 2 2 5 5 5 5 5 1 1 5' AS sent FROM probed;
+  '3 0 0  5 4 3 0 3 4 3 3 2 0 5 0 2 1 5 5 5 1 4 3 0 4 2 1 5 5 5 1 1 0 5 5 5 0 2 2 3 2 3 0 0 5 4 5 2 1 2 2 5 5 5 2 8 1 1 5' AS sent FROM probed;
 TRUNCATE probed;
 INSERT INTO probed SELECT * FROM probe('r', 'rl', :'conditions');
 SELECT condition, rows, same, ranges, pushed FROM probed;

@@ -26,7 +26,7 @@
 
 /* Can the path, or one of its partitions, read for a batch of outer rows? */
 static bool
-may_be_lookup_join_inner(const Path *path)
+may_be_lookup_join_inner(PlannerInfo *root, const Path *path)
 {
 	ListCell   *lc;
 
@@ -34,21 +34,26 @@ may_be_lookup_join_inner(const Path *path)
 		return false;
 	foreach(lc, IsA(path, AppendPath) ? ((const AppendPath *) path)->subpaths : NIL)
 	{
-		if (may_be_lookup_join_inner(lfirst(lc)))
+		if (may_be_lookup_join_inner(root, lfirst(lc)))
 			return true;
 	}
-	/* With an :as_of column, each outer row may ask for a different point in time. */
-	return htable_is_scan_path(path) && ((HtableRelInfo *) path->parent->fdw_private)->mapping->as_of == NULL;
+	/*
+	 * With an :as_of column, each outer row may ask for a different point in time.  A batch has no time range, so it
+	 * needs keys or an index.
+	 */
+	return htable_is_scan_path(path) && ((HtableRelInfo *) path->parent->fdw_private)->mapping->as_of == NULL &&
+		(lsecond(((const ForeignPath *) path)->fdw_private) != NULL ||
+		 !htable_join_gives_only_times(root, path->parent, path->param_info));
 }
 
 /* Returns a copy of the path in which the scans that can read in batches do so. */
 static Path *
-batched_inner_path(Path *path, HtableLookupPlan *lookup)
+batched_inner_path(PlannerInfo *root, Path *path, HtableLookupPlan *lookup)
 {
 	AppendPath *copy;
 	ListCell   *lc;
 
-	if (!may_be_lookup_join_inner(path))
+	if (!may_be_lookup_join_inner(root, path))
 		return path;
 	if (!IsA(path, AppendPath))
 		return (Path *) htable_make_lookup_inner_path((const ForeignPath *) path, lookup);
@@ -56,7 +61,7 @@ batched_inner_path(Path *path, HtableLookupPlan *lookup)
 	memcpy(copy, path, sizeof(AppendPath));
 	copy->subpaths = NIL;
 	foreach(lc, ((AppendPath *) path)->subpaths)
-		copy->subpaths = lappend(copy->subpaths, batched_inner_path(lfirst(lc), lookup));
+		copy->subpaths = lappend(copy->subpaths, batched_inner_path(root, lfirst(lc), lookup));
 	return (Path *) copy;
 }
 
@@ -73,17 +78,17 @@ typedef struct JoinArguments
 } JoinArguments;
 
 static Cost
-batched_lookup_cost(const Path *inner, double rows)
+batched_lookup_cost(PlannerInfo *root, const Path *inner, double rows)
 {
 	Cost		sum = 0;
 	ListCell   *lc;
 
-	if (!may_be_lookup_join_inner(inner))
+	if (!may_be_lookup_join_inner(root, inner))
 		return inner->total_cost * rows;
 	if (!IsA(inner, AppendPath))
 		return htable_cost_lookup(inner, rows, HTABLE_MAX_READ_AHEAD_ROWS);
 	foreach(lc, ((const AppendPath *) inner)->subpaths)
-		sum += batched_lookup_cost(lfirst(lc), rows);
+		sum += batched_lookup_cost(root, lfirst(lc), rows);
 	return sum;
 }
 
@@ -101,7 +106,7 @@ static void
 add_lookup_join_path(const JoinArguments *join, Path *outer, Path *found, bool partial)
 {
 	HtableLookupPlan *lookup = palloc0(sizeof(HtableLookupPlan));
-	Path	   *inner = batched_inner_path(found, lookup);
+	Path	   *inner = batched_inner_path(join->root, found, lookup);
 	JoinCostWorkspace workspace;
 	NestPath   *path;
 	Path	   *ahead = htable_read_ahead_path(outer, lookup);
@@ -123,7 +128,7 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, Path *found, bool p
 		lookup->early_stop = HTABLE_STOP_AT_LIMIT;
 	nestloop_cost = path->jpath.path.total_cost;
 	path->jpath.path.startup_cost = outer->startup_cost + inner->startup_cost;
-	path->jpath.path.total_cost = outer->total_cost + batched_lookup_cost(inner, keys) +
+	path->jpath.path.total_cost = outer->total_cost + batched_lookup_cost(join->root, inner, keys) +
 		outer->rows * inner->rows * cpu_tuple_cost + path->jpath.path.rows * join->rel->reltarget->cost.per_tuple;
 	if (!has_at_most_one_row(join->outer))
 		path->jpath.path.total_cost = Min(path->jpath.path.total_cost,
@@ -182,7 +187,7 @@ htable_add_lookup_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *out
 		return;
 	foreach(lc, inner->pathlist)
 	{
-		if (may_be_lookup_join_inner(lfirst(lc)))
+		if (may_be_lookup_join_inner(root, lfirst(lc)))
 			add_lookup_joins_for_inner(&join, lfirst(lc));
 	}
 }

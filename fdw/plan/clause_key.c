@@ -12,6 +12,7 @@
  */
 #include "clause_common.h"
 
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/lsyscache.h"
 
@@ -82,27 +83,59 @@ begins_with_wildcard(const Node *pattern)
 		(VARDATA_ANY(literal)[0] == '%' || VARDATA_ANY(literal)[0] == '_');
 }
 
+/* Returns the patterns of a LIKE, or of a LIKE ANY, that are not known to be NULL.  A parameter stands for itself. */
+static List *
+patterns_of(Node *right)
+{
+	const Const *array = (const Const *) right;
+	List	   *patterns = NIL;
+	Datum	   *elements;
+	bool	   *nulls;
+	Oid			type;
+
+	if (IsA(right, ArrayExpr) && !((ArrayExpr *) right)->multidims)
+		return ((ArrayExpr *) right)->elements;
+	if (!IsA(right, Const) || array->constisnull || !type_is_array_domain(array->consttype))
+		return list_make1(right);
+	for (int i = htable_pushdown_elements(array->constvalue, &type, &elements, &nulls) - 1; i >= 0; i--)
+	{
+		if (!nulls[i])
+			patterns = lappend(patterns, makeConst(type, -1, InvalidOid, -1, elements[i], false, false));
+	}
+	return patterns;
+}
+
 /*
- * Part LIKE pattern, or with a prefix; the state is what the pattern makes of
- * it.  The beginning of a longer terminator may look like the prefix's end.
+ * Part LIKE pattern, or with a prefix, or either for any element of an array.
+ * The beginning of a longer terminator may look like the prefix's end.
  */
 HtableClause
-htable_clause_key_prefix(HtableClauseContext *cx, const HtableColumn *column,
-						 HtableClauseState state, Node *right, bool is_like)
+htable_clause_key_prefix(HtableClauseContext *cx, const HtableColumn *column, Node *right, bool is_like)
 {
 	const HtableKeyPart *part = &cx->mapping->keys[column->part];
+	HtableCondTag tag = is_like ? HTABLE_COND_LIKE : HTABLE_COND_PREFIX;
+	HtableClauseState state = HTABLE_CLAUSE_EXACT;
+	Node	   *place;
+	ListCell   *lc;
 
 	if (part->end == HTABLE_PART_PREFIXED)
 		return htable_clause_local("the key part begins with its length");
-	if (is_like && state != HTABLE_CLAUSE_EXACT && begins_with_wildcard(right))
-		return htable_clause_local("the pattern begins with a wildcard");
+	foreach(lc, is_like ? patterns_of(right) : NIL)
+	{
+		if (htable_operand_pattern_is_exact(lfirst(lc)))
+			continue;
+		if (begins_with_wildcard(lfirst(lc)))
+			return htable_clause_local("the pattern begins with a wildcard");
+		state = HTABLE_CLAUSE_SUPERSET;
+	}
 	if (part->end == HTABLE_PART_TERMINATED && !part->keeps_order && part->terminator.len > 1)
 		state = HTABLE_CLAUSE_SUPERSET;
+	place = htable_operand_place(cx, (Expr *) right);
 	return htable_clause_pushed(state, HTABLE_TARGET_KEY,
-								part_cond(column,
-										  htable_clause_cond(is_like ? HTABLE_COND_LIKE
-															 : HTABLE_COND_PREFIX,
-															 list_make1(htable_operand_place(cx, (Expr *) right)))));
+								part_cond(column, !type_is_array_domain(exprType(right)) ?
+										  htable_clause_cond(tag, list_make1(place)) :
+										  htable_clause_cond(HTABLE_COND_ANY_PATTERN,
+															 list_make2(makeInteger(tag), place))));
 }
 
 /* IS [NOT] NULL: only OrderedBytes has a null, and only beside other parts. */

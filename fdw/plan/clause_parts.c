@@ -92,9 +92,8 @@ shape_of_compare(const HtableKeyPart *part, HtableCompare compare)
 }
 
 static PartShape
-shape_of_any(HtableClauseContext *cx, const HtableKeyPart *part, List *cond)
+shape_of_any(HtableClauseContext *cx, PartShape shape, List *cond)
 {
-	PartShape	shape = shape_of_compare(part, intVal(lsecond(cond)));
 	Node	   *array = list_nth(cx->exprs, intVal(llast(cond)));
 	int			length = htable_operand_array_length(array);
 
@@ -155,7 +154,9 @@ shape_of_part(HtableClauseContext *cx, const HtableKeyPart *part, List *cond)
 		case HTABLE_COND_COMPARE:
 			return shape_of_compare(part, intVal(lsecond(cond)));
 		case HTABLE_COND_ANY:
-			return shape_of_any(cx, part, cond);
+			return shape_of_any(cx, shape_of_compare(part, intVal(lsecond(cond))), cond);
+		case HTABLE_COND_ANY_PATTERN:
+			return shape_of_any(cx, shape, cond);
 		case HTABLE_COND_AND:
 		case HTABLE_COND_OR:
 			shape = shape_of_part(cx, part, lsecond(cond));

@@ -483,3 +483,21 @@ htable_monotonic_bucket(const List *planned, const HtableValues *values, Datum v
 	bounds = append_column_bound(NIL, steps, n, (HtableBound) {HTABLE_GE, search.result.value, steps->result_type});
 	return append_column_bound(bounds, steps, n, (HtableBound) {HTABLE_LE, search.result.value, steps->result_type});
 }
+
+Bitmapset *
+htable_monotonic_places(const List *planned)
+{
+	Bitmapset  *places = NULL;
+	const ListCell *step;
+	const ListCell *lc;
+
+	foreach(step, planned)
+	{
+		for_each_from(lc, (List *) lfirst(step), HTABLE_STEP_ARGUMENTS)
+		{
+			if (lfirst_int(lc) >= 0)
+				places = bms_add_member(places, lfirst_int(lc));
+		}
+	}
+	return places;
+}

@@ -53,6 +53,9 @@ extern const char *htable_step_obstacle(HtableStepKind kind, Datum value, Oid ty
  */
 extern List *htable_monotonic_intervals(const List *cond, const HtableValues *values);
 
+/* Returns the indexes in fdw_exprs of the steps' other arguments. */
+extern Bitmapset *htable_monotonic_places(const List *planned);
+
 /* Returns the interval of the column values for which the steps give the same result as for `value`, or NIL. */
 extern List *htable_monotonic_bucket(const List *planned, const HtableValues *values, Datum value);
 

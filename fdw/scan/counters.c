@@ -82,6 +82,7 @@ add_counters(HtableCounters *sum, const HtableCounters *more)
 	sum->spooled_rows += more->spooled_rows;
 	sum->probes += more->probes;
 	sum->images += more->images;
+	sum->window_uses |= more->window_uses;
 }
 
 static void

@@ -87,7 +87,7 @@ CREATE FOREIGN TABLE "People of ""HBase""" (
 	CONSTRAINT grown CHECK ("Age" > 17)
 ) SERVER complete OPTIONS (table_name '$table', family 'cf', row_marker 'cf:name', row_ttl '2147483647', cache_blocks 'on', full_scan 'allow', on_bad_key 'skip',
 	as_of '2024-05-31 12:00:00+02', past_reads 'allow', delete_timestamp 'now', map_encoding 'text', parallel_workers '3', async_capable 'on',
-	trust_row_marker 'auto', element_widths '4',
+	trust_row_marker 'auto', trust_time_range 'keys', element_widths '4',
 	phoenix_imported 'off', scan_window '16MB', scan_concurrency '8', use_remote_estimate 'on', analyze_size '1MB',
 	updatable 'off', read_only_reason 'It is only looked at.', local_definition '{}', truncatable 'off', write_mode 'transaction', batch_size '100', insert_mode 'upsert', unique_check 'commit', exclusive 'true', durability 'async_wal')
 SQL

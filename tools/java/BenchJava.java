@@ -31,6 +31,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * filter AGE | filter4  rows of that age by a SingleColumnValueFilter
  * column                count and sum of the column age alone
  * range FROM TO         rows of a range of keys
+ * window FROM TO        cells of a time range, in ms
  * limit N               the first N rows
  * get N                 N random keys, a Get each
  * keys N                the same keys in lists of at most 1000
@@ -74,6 +75,8 @@ final class BenchJava extends BenchSide {
             case "range":
                 return scan(new Scan().withStartRow(Bytes.toBytes(word[1]))
                     .withStopRow(Bytes.toBytes(word[2]))).toString();
+            case "window":
+                return scan(new Scan().setTimeRange(Long.parseLong(word[1]), Long.parseLong(word[2]))).toString();
             case "limit": return scan(new Scan().setLimit(Integer.parseInt(word[1]))).toString();
             case "get": return get(gets(word[1]), 1).toString();
             case "keys": return get(gets(word[1]), GETS_PER_LIST).toString();

@@ -3,7 +3,9 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.apache.hadoop.hbase.HConstants;
 import org.apache.hadoop.hbase.TableName;
+import org.apache.hadoop.hbase.client.Admin;
 import org.apache.hadoop.hbase.client.BufferedMutator;
 import org.apache.hadoop.hbase.client.BufferedMutatorParams;
 import org.apache.hadoop.hbase.client.Connection;
@@ -12,6 +14,7 @@ import org.apache.hadoop.hbase.client.Put;
 import org.apache.hadoop.hbase.client.ResultScanner;
 import org.apache.hadoop.hbase.client.Scan;
 import org.apache.hadoop.hbase.client.Table;
+import org.apache.hadoop.hbase.client.TableDescriptorBuilder;
 import org.apache.hadoop.hbase.util.Bytes;
 
 /**
@@ -38,6 +41,9 @@ final class BenchLoad {
 
     private static final int THREADS = 4;
     private static final long BUFFER_BYTES = 4L << 20;
+    private static final int DAYS = 100;
+    private static final int DAYS_PER_FILE = 10;
+    private static final long DAY_MS = 86_400_000;
 
     private BenchLoad() {}
 
@@ -61,7 +67,11 @@ final class BenchLoad {
     }
 
     static Put put(String[] text) {
-        return new Put(Bytes.toBytes(text[0]))
+        return put(text, HConstants.LATEST_TIMESTAMP);
+    }
+
+    private static Put put(String[] text, long time) {
+        return new Put(Bytes.toBytes(text[0]), time)
             .addColumn(CF, NAME, Bytes.toBytes(text[1]))
             .addColumn(CF, AGE, Bytes.toBytes(Integer.parseInt(text[2])))
             .addColumn(CF, CITY, Bytes.toBytes(text[3]))
@@ -99,6 +109,33 @@ final class BenchLoad {
             tables.compact(name);
             System.out.println((to - from) + " rows loaded in " + (filled - begin)
                 + " ms, flushed and compacted in " + (System.currentTimeMillis() - filled) + " ms");
+        }
+    }
+
+    /**
+     * Makes a table whose rows have the times of DAYS days from 1970 on, at random.  Each region has a file for every
+     * DAYS_PER_FILE days.
+     */
+    static void days(String[] args) throws Exception {
+        TableName name = TableName.valueOf(args[0]);
+        long rows = Long.parseLong(args[1]);
+        try (Connection connection = HTool.connect()) {
+            Admin admin = connection.getAdmin();
+            Tables tables = new Tables(admin, connection);
+            tables.create(name, "cf", splits(0, rows, Integer.parseInt(args[2])));
+            admin.modifyTable(TableDescriptorBuilder.newBuilder(admin.getDescriptor(name))
+                .setCompactionEnabled(false).build());
+            for (int file = 0; file < DAYS / DAYS_PER_FILE; file++) {
+                try (BufferedMutator out = connection.getBufferedMutator(name)) {
+                    for (long row = 0; row < rows; row++) {
+                        long time = Long.remainderUnsigned(scramble(~row), DAYS * DAY_MS);
+                        if (time / DAY_MS / DAYS_PER_FILE == file) {
+                            out.mutate(put(texts(row), time).setDurability(Durability.SKIP_WAL));
+                        }
+                    }
+                }
+                tables.flush(name);
+            }
         }
     }
 
