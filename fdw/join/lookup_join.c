@@ -38,12 +38,12 @@ may_be_lookup_join_inner(PlannerInfo *root, const Path *path)
 			return true;
 	}
 	/*
-	 * With an :as_of column, each outer row may ask for a different point in time.  A batch has no time range, so it
-	 * needs keys or an index.
+	 * With an :as_of column, each outer row may ask for a different point in time.  A batch has no time range, so
+	 * windows are read singly.  Open ranges overlap, and stay in batches.
 	 */
 	return htable_is_scan_path(path) && ((HtableRelInfo *) path->parent->fdw_private)->mapping->as_of == NULL &&
 		(lsecond(((const ForeignPath *) path)->fdw_private) != NULL ||
-		 !htable_join_gives_only_times(root, path->parent, path->param_info));
+		 !htable_join_gives_only_times(root, path->parent, path->param_info, true));
 }
 
 /* Returns a copy of the path in which the scans that can read in batches do so. */

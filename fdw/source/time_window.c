@@ -70,18 +70,25 @@ may_give_up(const HtableScanDesc *desc, const HtableRequest *request)
 		(request->ranges == NULL || !htable_ranges_are_points(request->ranges));
 }
 
+/* A search runs ahead of its keys, so a scan that gives it up may examine each row twice. */
+static bool
+budget_is_tight(const HtableScanDesc *desc, const HtableRequest *request)
+{
+	return request->read.charge != NULL &&
+		2.0 * planned_keys(desc, HTABLE_SEARCH_KEYS_IN_RANGES) > request->read.charge(0);
+}
+
 /* Does a scan that would take a single read gain by two? */
 static bool
 may_replace_single_read(HtableScanDesc *desc, const HtableRequest *request)
 {
 	double		keys = planned_keys(desc, HTABLE_SEARCH_KEYS_IN_RANGES);
-	HtableCharge charge = request->read.charge;
 
 	/* A filter may reject more than the window.  Two reads of a snapshot would decode less, but fetch more blocks. */
 	if (request->test != NULL || !desc->mapping->options->can->has_servers || keys <= HTABLE_READ_COST_IN_ROWS)
 		return false;
-	/* The second read must not exceed a budget that suffices for one. */
-	if (charge != NULL && keys <= charge(0) && 2 * keys > charge(0))
+	/* One read would do, and the search could not be given up. */
+	if (budget_is_tight(desc, request) && keys <= request->read.charge(0))
 		return false;
 	/* Only a single read shows a COMMIT whole. */
 	return desc->decoder->target != NULL || !htable_reads_see_atomic_commits(desc, request);
@@ -98,17 +105,24 @@ htable_window_finds_keys(HtableScanDesc *desc, const HtableRequest *request)
 		(request->by_time || may_replace_single_read(desc, request)) && trust_of_scan(desc) != HTABLE_RANGE_UNKNOWN;
 }
 
-/* The single read skips no file, so it is no way out if the table may be far larger than thought, or under a budget. */
+/*
+ * The filter must send no more rows than the search has found.  The single read skips no file, so it is no way out if
+ * the table may be far larger than thought, or under a budget.
+ */
 bool
 htable_filter_may_replace_search(const HtableScanDesc *desc, const HtableRequest *request)
 {
 	return request->by_time && request->sent != NULL && desc->mapping->options->can->filters &&
-		may_give_up(desc, request) && planned_keys(desc, HTABLE_SEARCH_KNOWS_SIZE) && request->read.charge == NULL;
+		may_give_up(desc, request) && planned_keys(desc, HTABLE_SEARCH_KNOWS_SIZE) && request->read.charge == NULL &&
+		planned_keys(desc, HTABLE_SEARCH_FILTERED_KEYS) <=
+		planned_keys(desc, HTABLE_SEARCH_KEYS_IN_RANGES) / GIVE_UP_DIVISOR;
 }
 
 int64
 htable_keys_before_giving_up(const HtableScanDesc *desc, const HtableRequest *request, HtableSearchPlanItem instead)
 {
+	if (budget_is_tight(desc, request))
+		return PG_INT64_MAX;
 	return Max(planned_keys(desc, instead) / GIVE_UP_DIVISOR / (request->feed != NULL ? request->feed->processes : 1),
 			   MIN_KEYS_OF_SEARCH);
 }

@@ -89,6 +89,8 @@ subtest 'a search that finds many rows is given up' => sub {
 	}
 	receives(1.5 * ROWS, $given_up, "SELECT * FROM salted WHERE $most_days", 'salted, in any order');
 	receives(0.4 * ROWS, $given_up, q{SELECT * FROM t WHERE @ >= '2020-01-02' AND v = '7'}, 'for a filter');
+	receives(0.2 * ROWS, qr/^(?!.*Given Up)/s, q{SELECT * FROM t WHERE @ >= '2020-03-31' AND v <> '7'},
+		'but not for one that rejects little');
 	$db->do(q{BEGIN; SET LOCAL parallel_setup_cost = 0; SET LOCAL parallel_tuple_cost = 0;}
 		. q{ ALTER FOREIGN TABLE t OPTIONS (parallel_workers '1')});
 	receives(1.7 * ROWS, qr/Parallel Foreign.*$given_up/s, "SELECT * FROM t WHERE $most_days", 'in parallel');
@@ -98,6 +100,8 @@ subtest 'a search that finds many rows is given up' => sub {
 subtest 'a budget that suffices without the upper bound suffices with it' => sub {
 	$db->do('BEGIN; SET LOCAL htable_fdw.examined_rows_limit = ' . 1.1 * ROWS);
 	is(outcome($db, "SELECT count(v) FROM t WHERE $most_days" =~ s/@/at/r), 99 * ROWS_A_DAY, 'a wide window');
+	is(outcome($db, "SELECT count(v) FROM $_ WHERE at >= '2020-02-21' AND at < '2020-04-05'"), 44 * ROWS_A_DAY,
+		"both bounds on $_") for qw(t t_versions);
 	$db->do('ROLLBACK');
 };
 
@@ -108,6 +112,9 @@ subtest 'joins and rescans' => sub {
 	$db->do(q{SET work_mem = '64kB'});
 	receives(1.05 * ROWS, qr/^(?!.*Lookup)/s, sprintf($join, $_), "a join of $_ days") for 1, 3, 100;
 	$db->do('RESET work_mem');
+	$db->do('CREATE TABLE grown AS TABLE days LIMIT 2; ANALYZE grown; INSERT INTO grown TABLE days LIMIT 10');
+	receives(1.05 * ROWS, qr/Foreign Scan/, 'SELECT a, count(v) FROM grown JOIN t ON @ >= a GROUP BY a',
+		'a join by a lower bound, with more outer rows than estimated');
 	receives(6 * ROWS_A_DAY, $in_search, "SELECT (SELECT count(v) FROM t WHERE $_) FROM days WHERE a < '2020-01-04'",
 		"a sub-select with $_") for '@ >= a AND @ < b', '@ < b AND @ >= a';
 	receives(1.2 * ROWS, qr/Kept Rows/, "SELECT (SELECT count(v) FROM t WHERE $_) FROM days WHERE a < '2020-01-20'",
