@@ -94,6 +94,16 @@ compat_new_file_number(void)
 #endif
 }
 
+static inline void
+compat_set_database_of_file(Relation rel, Oid database)
+{
+#if PG_VERSION_NUM >= 160000
+	rel->rd_locator.dbOid = database;
+#else
+	rel->rd_node.dbNode = database;
+#endif
+}
+
 /* Creates the file that a permanent relation's entry in pg_class names. */
 static inline void
 compat_create_storage(Relation rel)

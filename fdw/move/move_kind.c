@@ -132,6 +132,8 @@ set_relkind(Oid relid, Oid file, double rows, BlockNumber pages)
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	table_close(catalog, RowExclusiveLock);
 
+	/* Pages mean something else in the other kind of table. */
+	htable_promote_predicate_locks(relid);
 	htable_move_forbid_stale_plans(relid);
 	compat_let_relcache_discard(rel);
 	table_close(rel, NoLock);

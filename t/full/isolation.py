@@ -1,8 +1,10 @@
 """isolation.py - PostgreSQL's isolation specs give their expected output on foreign tables, except as listed.
 
 The specs on upserts, MERGE, row locks and EvalPlanQual run under isolationtester, with foreign
-tables in mode "transaction".  isolation_specs/differences.txt explains each permutation that
-differs.  The test fails on a difference that is not listed, and on a listed one that does not
+tables in mode "transaction".  Those on SERIALIZABLE run on moved tables with the option "mvcc",
+where a transaction may fail at its COMMIT instead of at a statement.
+isolation_specs/differences.txt explains each permutation that differs otherwise.
+The test fails on a difference that is not listed, and on a listed one that does not
 occur.  It needs a sandbox, PG_ABS_SRCDIR (the directory src/test/isolation of PostgreSQL's source)
 and ISOLATIONTESTER.  Names of specs as arguments are run in place of all.  It prints TAP.
 """
@@ -16,7 +18,7 @@ import sys
 import time
 from pathlib import Path
 
-from isolation_specs import outputs, specs
+from isolation_specs import moved, outputs, specs
 from regress.answers import Session
 
 DATABASE = "tap_isolation"
@@ -82,7 +84,10 @@ def make_database(admin: Session) -> Session:
         f"""CREATE SCHEMA htable; CREATE EXTENSION htable_fdw SCHEMA htable;
             CREATE SERVER reg_hbase FOREIGN DATA WRAPPER htable_fdw
                 OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', write_mode 'transaction');
-            CREATE USER MAPPING FOR PUBLIC SERVER reg_hbase"""
+            CREATE USER MAPPING FOR PUBLIC SERVER reg_hbase;
+            CREATE SERVER moved_hbase FOREIGN DATA WRAPPER htable_fdw
+                OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', move_layout 'packed', mvcc 'on');
+            CREATE USER MAPPING FOR PUBLIC SERVER moved_hbase"""
     )
     session.ask((HERE / "regress" / "sides.sql").read_text(encoding="utf-8").replace("{side}", "f"))
     drop_hbase_tables(session)
@@ -104,9 +109,10 @@ def run_spec(session: Session, name: str, spec: str) -> str:
     session.ask("DROP SCHEMA public CASCADE; CREATE SCHEMA public; DELETE FROM reg.keys")
     for table, columns in specs.KEYS.get(name, {}).items():
         session.ask(f"INSERT INTO reg.keys VALUES ('{table}', '{{{columns}}}')")
+    adapted = moved.prepare(session, HBASE_PREFIX, name, spec) if name in moved.NAMES else specs.adapted(name, spec)
     return subprocess.run(
         [os.environ["ISOLATIONTESTER"], f"dbname={DATABASE}"],
-        input=specs.adapted(name, spec), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
+        input=adapted, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
         env={**os.environ, "PGISOLATIONTIMEOUT": str(STEP_SECONDS), "PG_TEST_TIMEOUT_DEFAULT": str(STEP_SECONDS // 2),
              "PGAPPNAME": f"isolation/{name}"},
     ).stdout
@@ -121,7 +127,9 @@ def check_spec(session: Session, name: str, listed: dict[str, list[str]]) -> tup
     expected = outputs.read((source / "expected" / f"{name}.out").read_text(encoding="utf-8"), sql)
     if "stays local" in output or list(actual) != list(expected):
         return "it did not run on foreign tables", output.splitlines()[-10:]
-    found = {steps: lines for steps in expected if (lines := outputs.differences(expected[steps], actual[steps]))}
+    late = [steps for steps in expected if name in moved.NAMES and moved.fails_later(expected[steps], actual[steps], sql)]
+    found = {steps: lines for steps in expected
+             if steps not in late and (lines := outputs.differences(expected[steps], actual[steps]))}
     if "*" in listed:
         listed = dict.fromkeys(expected, listed.pop("*")) | listed
     wrong = []
@@ -133,14 +141,16 @@ def check_spec(session: Session, name: str, listed: dict[str, list[str]]) -> tup
         elif found[steps] != listed.get(steps):
             wrong += ["listed otherwise:" if steps in listed else "not listed:", f"{name}: {steps}"]
             wrong += [f"    {line}" for line in found[steps]]
-    return f"{len(expected) - len(found)} of {len(expected)} permutations are as expected", wrong
+    summary = f"{len(expected) - len(found) - len(late)} of {len(expected)} permutations are as expected"
+    return summary + (f", {len(late)} fail at COMMIT instead" if late else ""), wrong
 
 
 def main() -> int:
     """Runs the specs, and returns how many failed."""
     admin = Session("postgres")
     listed = read_list(admin.connection.server_version // 10000)
-    present = {path.stem for pattern in specs.PATTERNS for path in (source / "specs").glob(f"{pattern}.spec")}
+    present = {path.stem for pattern in specs.PATTERNS + moved.NAMES
+               for path in (source / "specs").glob(f"{pattern}.spec")}
     names = sys.argv[1:] or sorted((present - specs.LEFT_OUT.keys()) | listed.keys())
     if not names:
         raise SystemExit(f"{source} has no isolation specs")

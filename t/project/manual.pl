@@ -68,10 +68,10 @@ my %ADAPT = (
 	},
 	# One code block of this page shows only column definitions, so wrap it in CREATE FOREIGN TABLE.
 	tables => sub { s/\A( +\w+ +jsonb .*)/CREATE FOREIGN TABLE maps (\n$1) SERVER hbase;\n/s },
-	# A second session runs the transfer.
+	# A second session runs the transfer, and spends from wallet 2.
 	transactions => sub {
-		s{\A(UPDATE wallet .*)}
-			{\\setenv PGHOST :HOST\n\\setenv PGPORT :PORT\n\\! psql -XqU postgres app -c '$1'};
+		$_ = "\\setenv PGHOST :HOST\n\\setenv PGPORT :PORT\n\\! psql -XqU postgres app -c '" . tr/\n/ /r . "'\n"
+			if /^UPDATE wallet .*(?:CASE|id = 2)/m;
 	},
 );
 

@@ -12,6 +12,7 @@ LONGEST_RESULT = 110
 WAITING = " <waiting ...>"
 COMPLETED = "<... completed>"
 NOTICE = re.compile(r"(?m)^(\w+): (NOTICE: .*)\n")
+NOT_ENFORCED = re.compile(r"\w+: NOTICE: +isolation level SERIALIZABLE is not enforced .*\nDETAIL: .*\nHINT: .*\n")
 
 # After one of these errors the rest of a permutation is not compared.  A refused step aborts its
 # transaction, and the timers of the sessions decide which of them a deadlock ends.
@@ -71,7 +72,7 @@ def _permutation(text: str, sql: dict[str, str]) -> Permutation:
 
 def read(output: str, sql: dict[str, str]) -> dict[str, Permutation]:
     """Parses isolationtester's output into permutations, keyed by their lists of steps."""
-    parts = re.split(r"(?m)^starting permutation: (.*)\n", output)[1:]
+    parts = re.split(r"(?m)^starting permutation: (.*)\n", NOT_ENFORCED.sub("", output))[1:]
     return {name: _permutation(text, sql) for name, text in zip(parts[::2], parts[1::2])}
 
 
@@ -79,6 +80,7 @@ def _result(output: str, is_ordered: bool) -> str:
     """Returns a step's rows and messages on one line, without details that depend on how tables are stored."""
     text = re.sub(r"(?ms)^QUERY PLAN *\n.*?^\(\d+ rows?\)$", "", output)
     text = re.sub(r"\|\(\d+,\d+\) *\|", "|ctid|", text)
+    text = re.sub(r"duplicate (row key in foreign table|key value violates unique constraint) .*", "duplicate key", text)
     text = re.sub(r'HBase table "\w+"', "HBase table", text)
     text = re.sub(r"(?m)^.*\n[-+]+\n", "", text).replace("(0 rows)", "no rows")
     text = re.sub(r"\(\d+ rows?\)|\w+: WARNING: +there is no transaction in progress", "", text)
