@@ -127,7 +127,8 @@ def check_spec(session: Session, name: str, listed: dict[str, list[str]]) -> tup
     expected = outputs.read((source / "expected" / f"{name}.out").read_text(encoding="utf-8"), sql)
     if "stays local" in output or list(actual) != list(expected):
         return "it did not run on foreign tables", output.splitlines()[-10:]
-    late = [steps for steps in expected if name in moved.NAMES and moved.fails_later(expected[steps], actual[steps], sql)]
+    late = [steps for steps in expected
+            if name in moved.NAMES and moved.fails_later(expected[steps], actual[steps], sql)]
     found = {steps: lines for steps in expected
              if steps not in late and (lines := outputs.differences(expected[steps], actual[steps]))}
     if "*" in listed:

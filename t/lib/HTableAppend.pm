@@ -72,7 +72,8 @@ sub _read
 	my $where = @ids == 1 ? pick('id', 'fixed') . " = $ids[0]" : chance(0.05) ? "id + 0 BETWEEN $ids[0] AND $ids[-1]"
 		: pick("id BETWEEN $ids[0] AND $ids[-1]", "moving BETWEEN $group * 100 AND $group * 100 + 99");
 	my @tables = uniq pick(@TABLES), pick(@TABLES);
-	my $rows = $db->selectall_arrayref(join ' UNION ALL ', map {"SELECT '$_ ' || id, list FROM $_ WHERE $where"} @tables);
+	my $rows = $db->selectall_arrayref(join ' UNION ALL ',
+		map {"SELECT '$_ ' || id, list FROM $_ WHERE $where"} @tables);
 	my %found = map {@$_} @$rows;
 	$transaction->{has_row_twice} = 1 if keys %found != @$rows;
 	for my $table (@tables)
@@ -160,7 +161,8 @@ sub _check_reads
 		my ($seen, $own, $order) = ($step->{sees}, $own{ $step->{key} } // '', $check->{lists}{ $step->{key} } // []);
 		$found->{'own write missing'}++, next if $seen !~ s/\Q$own\E$//;
 		my @seen = split ' ', $seen;
-		$found->{'read of a list that was never committed'}++, next if @seen > @$order || "@seen" ne "@$order[ 0 .. $#seen ]";
+		$found->{'read of a list that was never committed'}++, next
+			if @seen > @$order || "@seen" ne "@$order[ 0 .. $#seen ]";
 		next if !$check->{counts}[$n];
 		my ($before, $after) = @$writer{ $seen[-1] // '', $order->[@seen] // '' };
 		push @{ $check->{precedes}{$before} }, $n if defined $before;

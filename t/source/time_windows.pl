@@ -108,7 +108,8 @@ subtest 'a budget that suffices without the upper bound suffices with it' => sub
 subtest 'joins and rescans' => sub {
 	$db->do(q{CREATE TABLE days AS SELECT a, a + interval '1 day' AS b}
 		. q{ FROM generate_series('2020-01-01'::timestamptz, '2020-04-09', '1 day') a; ANALYZE days});
-	my $join = 'SELECT a, count(v) FROM (SELECT * FROM days ORDER BY a LIMIT %d) d JOIN t ON @ >= a AND @ < b GROUP BY a';
+	my $join = 'SELECT a, count(v) FROM (SELECT * FROM days ORDER BY a LIMIT %d) d'
+		. ' JOIN t ON @ >= a AND @ < b GROUP BY a';
 	$db->do(q{SET work_mem = '64kB'});
 	receives(1.05 * ROWS, qr/^(?!.*Lookup)/s, sprintf($join, $_), "a join of $_ days") for 1, 3, 100;
 	$db->do('RESET work_mem');
@@ -164,7 +165,8 @@ subtest 'an old snapshot' => sub {
 	$t->htool("drop\t$moved");
 	$t->make_server($db, 'packed', move_layout => 'packed', mvcc => 'on');
 	$db->do($_) for 'CREATE TABLE moved (id int PRIMARY KEY, v int)',
-		'INSERT INTO moved SELECT i, 0 FROM generate_series(1, 5000) i', "SELECT htable_move('moved', 'packed', '$moved')",
+		'INSERT INTO moved SELECT i, 0 FROM generate_series(1, 5000) i',
+		"SELECT htable_move('moved', 'packed', '$moved')",
 		q{ALTER FOREIGN TABLE moved ADD at timestamptz OPTIONS (column ':timestamp')};
 	my $window = outcome($db, q{SELECT format('@ BETWEEN %L AND %L', min(at), max(at)) FROM moved});
 	$db->do(q{SELECT pg_sleep(0.01 + extract(epoch FROM max(at) - min(at))) FROM moved});

@@ -139,7 +139,8 @@ sub difference
 	my ($sql, $before) = @_;
 	my $expected = result_of($sql, $before, 'off', 'hide(at)');
 	return "$expected: $sql" if $expected =~ /^SQLSTATE/;
-	return map { result_of($sql, $before, $_, 'at') eq $expected ? () : "$_: " . ($before // '') . "; $sql" } qw(on off);
+	return map { result_of($sql, $before, $_, 'at') eq $expected ? () : "$_: " . ($before // '') . "; $sql" }
+		qw(on off);
 }
 
 for my $number (0 .. how_many('HTABLE_TEST_HISTORIES', scalar @kinds, 4 * @kinds) - 1)

@@ -50,6 +50,7 @@ for my $level ('SERIALIZABLE', 'REPEATABLE READ')
 	note "$level: $cancels cancels, $terminations terminations; ", join ', ', map {"$outcomes->{$_} $_"}
 		sort keys %$outcomes;
 	ok(!$outcomes->{XX000}, "$level has no internal error");
-	is_deeply([ grep { $level eq 'SERIALIZABLE' || $_ ne 'write skew' } @$found ], [], "$level has no forbidden anomaly");
+	is_deeply([ grep { $level eq 'SERIALIZABLE' || $_ ne 'write skew' } @$found ], [],
+		"$level has no forbidden anomaly");
 }
 done_testing();

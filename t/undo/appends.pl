@@ -14,12 +14,16 @@ use HTableTest;
 use Test::More;
 
 subtest 'the checker tells the anomalies apart' => sub {
-	# A transaction is written as its steps: "x+1" appends 1 to x, and "x=1" sees that list.
+	# A transaction is written as its steps: "x+1" appends 1 to x, and "x=1" sees that list.  With "!" it fails.
+	my $step = sub {
+		my ($key, $kind, $number) = $_[0] =~ /(\w)([+=])(\d*)/;
+		return { key => $key, $kind eq '+' ? (appends => $number) : (sees => $number && " $number") };
+	};
 	my $check = sub {
 		my ($lists, @transactions) = @_;
-		my @history = map { +{ began => 0, ended => 1, outcome => s/!// ? '40001' : 'committed', steps => [
-			map { /(\w)\+(\d)/ ? { key => $1, appends => $2 } : /(\w)=(\d*)/ && { key => $1, sees => $2 && " $2" } } split
-		] } } @transactions;
+		my @history = map {
+			+{ began => 0, ended => 1, outcome => /!/ ? '40001' : 'committed', steps => [ map { $step->($_) } split ] }
+		} @transactions;
 		return join ', ', @{ HTableAppend::anomalies(\@history, $lists) };
 	};
 	is($check->({ x => [1], y => [2] }, 'x+1 y=', 'x=1 y+2'), '', 'a serial history');
@@ -40,7 +44,8 @@ sub anomalies_in
 	my $found = $run->play($level, sub { $run->outcomes->{committed} < ($ENV{HTABLE_TEST_TRANSACTIONS} // 500) });
 	my $outcomes = $run->outcomes;
 	note "$level: ", join ', ', map {"$outcomes->{$_} $_"} sort keys %$outcomes;
-	is_deeply([ grep { !/^(?:committed|40001|40P01|23505)$/ } keys %$outcomes ], [], "$level has only the usual errors");
+	is_deeply([ grep { !/^(?:committed|40001|40P01|23505)$/ } keys %$outcomes ], [],
+		"$level has only the usual errors");
 	return @$found;
 }
 

@@ -1,4 +1,4 @@
-# write_skew.pl - in SERIALIZABLE, each way of reading a table with mvcc conflicts with the writes that change its result.
+# write_skew.pl - in SERIALIZABLE, each read of a table with mvcc conflicts with the writes that change its result.
 #
 # A reader reads the table and writes the local table "flag".  A writer reads "flag" and writes the table.  So one of
 # them must fail, whether the read comes before or after the writer's COMMIT.
@@ -108,7 +108,8 @@ my @matrix = (
 sub reset_rows
 {
 	return $admin->do('DELETE FROM t WHERE id IN (7, 9, 5001, 5002); INSERT INTO t VALUES (7, 7, 7, 1), (9, 9, 9, 1);'
-		. ' INSERT INTO kid VALUES (9, 9); DELETE FROM p WHERE id = 5001; DELETE FROM salted WHERE g = 1 AND id = 5001');
+		. ' INSERT INTO kid VALUES (9, 9); DELETE FROM p WHERE id = 5001;'
+		. ' DELETE FROM salted WHERE g = 1 AND id = 5001');
 }
 
 subtest 'one of the reader and the writer fails' => sub {
@@ -138,7 +139,8 @@ subtest 'a key that was found absent gives 40001 when it turns out to be a dupli
 subtest 'transactions on different rows both commit' => sub {
 	my @statements = ('UPDATE t SET n = n + 1 WHERE id = 1 + @', 'UPDATE t SET n = n + 1 WHERE u = 1 + @',
 		'UPDATE t SET n = n + 1 WHERE id BETWEEN 201 + @ AND 300 + @',
-		'INSERT INTO t SELECT x + @, x + @, 0, 0 FROM generate_series(101, 150) x ON CONFLICT (id) DO UPDATE SET n = 0');
+		'INSERT INTO t SELECT x + @, x + @, 0, 0 FROM generate_series(101, 150) x'
+			. ' ON CONFLICT (id) DO UPDATE SET n = 0');
 	is(play($reader => "$begin; " . s/@/0/gr, $writer => "$begin; " . s/@/1800/gr, $reader => 'COMMIT',
 			$writer => 'COMMIT'), 'commits', $_) for @statements;
 };
@@ -170,7 +172,8 @@ subtest 'predicate locks outlast DDL' => sub {
 	is($admin->selectrow_array('SELECT count(*) FROM salted'), 3000, 'which has kept the rows');
 	$admin->do('CREATE TABLE small (id int PRIMARY KEY, n int); INSERT INTO small VALUES (1, 0)');
 	$reader->do('SET enable_seqscan = off');
-	is(skew_around('SELECT n FROM small WHERE id = 1', "SELECT htable_move('small', 'hbase', '@{[ $t->table('small') ]}')",
+	is(skew_around('SELECT n FROM small WHERE id = 1',
+			"SELECT htable_move('small', 'hbase', '@{[ $t->table('small') ]}')",
 			'UPDATE small SET n = 1 WHERE id = 1'), '40001', 'htable_move');
 	is(skew_around($read, 'SELECT', 'DROP FOREIGN TABLE small'), '40001', 'DROP FOREIGN TABLE');
 	is(skew_around($read, q{SELECT htable_move_back('small')}, $write), '40001', 'htable_move_back');
@@ -203,7 +206,8 @@ subtest 'a COMMIT that is still sending its rows counts as committed' => sub {
 	$gate->run($admin, "SELECT htable_move('audit', 'gated', '@{[ $t->table('audit') ]}')", sub {'pass'});
 	$writer->do("$begin; INSERT INTO receipt SELECT day FROM control");
 	my $outcome;
-	my ($state) = $gate->run($admin, "$begin; UPDATE control SET day = 2; INSERT INTO audit VALUES (1, 'closed'); COMMIT",
+	my ($state) = $gate->run($admin,
+		"$begin; UPDATE control SET day = 2; INSERT INTO audit VALUES (1, 'closed'); COMMIT",
 		sub {
 			$outcome //= play($reader => "$begin READ ONLY; TABLE control", $writer => 'COMMIT',
 				$reader => 'TABLE receipt; COMMIT') if $reader->selectrow_array('SELECT day = 2 FROM control');

@@ -80,7 +80,7 @@ def _result(output: str, is_ordered: bool) -> str:
     """Returns a step's rows and messages on one line, without details that depend on how tables are stored."""
     text = re.sub(r"(?ms)^QUERY PLAN *\n.*?^\(\d+ rows?\)$", "", output)
     text = re.sub(r"\|\(\d+,\d+\) *\|", "|ctid|", text)
-    text = re.sub(r"duplicate (row key in foreign table|key value violates unique constraint) .*", "duplicate key", text)
+    text = re.sub(r"duplicate (row key in foreign table|key value violates) .*", "duplicate key", text)
     text = re.sub(r'HBase table "\w+"', "HBase table", text)
     text = re.sub(r"(?m)^.*\n[-+]+\n", "", text).replace("(0 rows)", "no rows")
     text = re.sub(r"\(\d+ rows?\)|\w+: WARNING: +there is no transaction in progress", "", text)
