@@ -162,6 +162,27 @@ subtest 'a row that ON CONFLICT leaves unchanged counts as read' => sub {
 	}
 };
 
+subtest 'what a write has read counts even if COMMIT writes nothing of it' => sub {
+	my $upsert = 'INSERT INTO t VALUES (7) ON CONFLICT (id) DO UPDATE SET';
+	for my $case ([ "$upsert id = excluded.id RETURNING n", $update ],
+		[ "SAVEPOINT s; $upsert n = t.n + 1 RETURNING n; ROLLBACK TO s", $update ],
+		[ "$insert; DELETE FROM t WHERE id = 5001", 'INSERT INTO t VALUES (5001)' ],
+		[ 'INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING; UPDATE t SET u = -5 WHERE id = 5002', $insert ])
+	{
+		reset_rows();
+		is(skew_around($case->[0], 'SELECT', $case->[1]), '40001', $case->[0]);
+	}
+};
+
+subtest 'a read conflicts only with the writes in its prefix, and before its LIMIT' => sub {
+	reset_rows();
+	is(skew('SELECT FROM salted WHERE g = 255 ORDER BY id', 'INSERT INTO salted VALUES (165, 1, 1)', 1), 'commits',
+		'a prefix that ends in 0xFF');
+	$admin->do('DELETE FROM salted WHERE g = 165');
+	is(skew('SELECT FROM t WHERE id > 1 ORDER BY id LIMIT 1', $insert, 0), 'commits',
+		'an earlier write after the LIMIT');
+};
+
 subtest 'predicate locks outlast DDL' => sub {
 	my ($read, $write) = ('SELECT FROM small WHERE id = 9', 'INSERT INTO small VALUES (9)');
 	reset_rows();
@@ -229,6 +250,22 @@ subtest 'ALTER SERVER turns mvcc off and on beside writers that use the tables i
 			is($state . (eval { $admin->pg_result; '' } // $admin->state), '', "$value, beside @$order");
 		}
 	}
+};
+
+subtest 'ALTER SERVER needs no moment at which all tables are free' => sub {
+	my $busy = 'DO $$BEGIN WHILE NOT EXISTS (TABLE finished) LOOP'
+		. ' DELETE FROM %s WHERE id = 0; PERFORM pg_sleep(0.03); COMMIT; END LOOP; END$$';
+	my @sessions = map { $t->connect } 1 .. 3;
+	$admin->do('CREATE TABLE finished ()');
+	$sessions[$_]->do(sprintf($busy, (qw(t p kid))[$_]), { pg_async => PG_ASYNC }) for 0 .. 2;
+	is(state_of($admin, "SET LOCAL statement_timeout = '60s'; ALTER SERVER hbase OPTIONS (SET mvcc '$_')"), '', $_)
+		for qw(off on);
+	$admin->do('INSERT INTO finished DEFAULT VALUES');
+	$_->pg_result for @sessions;
+	$writer->do('BEGIN; UPDATE p SET n = 1 WHERE id = 1');
+	is(state_of($admin, "SET LOCAL lock_timeout = 100; ALTER SERVER hbase OPTIONS (SET mvcc 'off')"), '55P03',
+		'lock_timeout ends it');
+	$writer->do('ROLLBACK');
 };
 
 done_testing();
