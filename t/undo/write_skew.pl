@@ -140,7 +140,9 @@ subtest 'transactions on different rows both commit' => sub {
 	my @statements = ('UPDATE t SET n = n + 1 WHERE id = 1 + @', 'UPDATE t SET n = n + 1 WHERE u = 1 + @',
 		'UPDATE t SET n = n + 1 WHERE id BETWEEN 201 + @ AND 300 + @',
 		'INSERT INTO t SELECT x + @, x + @, 0, 0 FROM generate_series(101, 150) x'
-			. ' ON CONFLICT (id) DO UPDATE SET n = 0');
+			. ' ON CONFLICT (id) DO UPDATE SET n = 0',
+		'INSERT INTO t SELECT x + @ FROM generate_series(10001, 10050) x;'
+			. ' INSERT INTO kid SELECT x + @, x + @ FROM generate_series(10001, 10050) x');
 	is(play($reader => "$begin; " . s/@/0/gr, $writer => "$begin; " . s/@/1800/gr, $reader => 'COMMIT',
 			$writer => 'COMMIT'), 'commits', $_) for @statements;
 };
@@ -166,6 +168,7 @@ subtest 'what a write has read counts even if COMMIT writes nothing of it' => su
 	my $upsert = 'INSERT INTO t VALUES (7) ON CONFLICT (id) DO UPDATE SET';
 	for my $case ([ "$upsert id = excluded.id RETURNING n", $update ],
 		[ "SAVEPOINT s; $upsert n = t.n + 1 RETURNING n; ROLLBACK TO s", $update ],
+		[ "DO \$\$BEGIN $upsert n = 1 / (t.n - 1); EXCEPTION WHEN division_by_zero THEN END\$\$", $update ],
 		[ "$insert; DELETE FROM t WHERE id = 5001", 'INSERT INTO t VALUES (5001)' ],
 		[ 'INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING; UPDATE t SET u = -5 WHERE id = 5002', $insert ])
 	{
@@ -181,6 +184,13 @@ subtest 'a read conflicts only with the writes in its prefix, and before its LIM
 	$admin->do('DELETE FROM salted WHERE g = 165');
 	is(skew('SELECT FROM t WHERE id > 1 ORDER BY id LIMIT 1', $insert, 0), 'commits',
 		'an earlier write after the LIMIT');
+};
+
+subtest 'a reader also conflicts with the transaction that has inserted a deleted key again' => sub {
+	reset_rows();
+	is(play($writer => "$begin; SELECT FROM flag", $admin => "$begin; INSERT INTO flag VALUES (1); COMMIT",
+			$reader => "$begin; SELECT FROM flag", $admin => $delete, $writer => 'INSERT INTO t VALUES (7); COMMIT',
+			$reader => 'SELECT FROM t WHERE id = 7; COMMIT'), '40001', 'the read-only anomaly');
 };
 
 subtest 'predicate locks outlast DDL' => sub {
@@ -240,7 +250,7 @@ subtest 'a COMMIT that is still sending its rows counts as committed' => sub {
 subtest 'ALTER SERVER turns mvcc off and on beside writers that use the tables in any order' => sub {
 	for my $value (qw(off on))
 	{
-		for my $order ([qw(t p)], [qw(p t)])
+		for my $order ([qw(t p)], [qw(p t)], $value eq 'on' ? [qw(second t)] : ())
 		{
 			$writer->do("BEGIN; UPDATE $order->[0] SET n = 1 WHERE id = 1");
 			$admin->do("ALTER SERVER hbase OPTIONS (SET mvcc '$value')", { pg_async => PG_ASYNC });
