@@ -169,6 +169,9 @@ subtest 'what a write has read counts even if COMMIT writes nothing of it' => su
 	for my $case ([ "$upsert id = excluded.id RETURNING n", $update ],
 		[ "SAVEPOINT s; $upsert n = t.n + 1 RETURNING n; ROLLBACK TO s", $update ],
 		[ "DO \$\$BEGIN $upsert n = 1 / (t.n - 1); EXCEPTION WHEN division_by_zero THEN END\$\$", $update ],
+		[ "SAVEPOINT s; $insert; SELECT n FROM t WHERE id = 5001; ROLLBACK TO s", 'INSERT INTO t VALUES (5001)' ],
+		[ 'SELECT FROM second WHERE g = 1 AND id = 4 FOR KEY SHARE; SELECT n FROM salted WHERE g = 1 AND id = 4',
+			'UPDATE salted SET n = 9 WHERE g = 1 AND id = 4' ],
 		[ "$insert; DELETE FROM t WHERE id = 5001", 'INSERT INTO t VALUES (5001)' ],
 		[ 'INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING; UPDATE t SET u = -5 WHERE id = 5002', $insert ])
 	{
