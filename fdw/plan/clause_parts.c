@@ -713,3 +713,27 @@ htable_clauses_for_index(PlannerInfo *root, RelOptInfo *rel, HtableMapping *entr
 	result->exprs = cx.exprs;
 	return result;
 }
+
+bool
+htable_join_gives_range(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info, HtableTarget target)
+{
+	List	   *rinfos = list_concat_copy(param_info->ppi_clauses, rel->baserestrictinfo);
+	const HtableClauses *result = htable_clauses_classify(root, rel, rinfos);
+
+	for (int i = 0; i < list_length(result->rinfos); i++)
+	{
+		if (result->clauses[i].state != HTABLE_CLAUSE_LOCAL && result->clauses[i].target == target &&
+			list_member_ptr(param_info->ppi_clauses, list_nth(result->rinfos, i)))
+			return true;
+	}
+	return false;
+}
+
+bool
+htable_join_gives_only_times(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info, bool has_end)
+{
+	return htable_enable_time_window && ((HtableRelInfo *) rel->fdw_private)->mapping->timestamp != NULL &&
+		htable_join_gives_range(root, rel, param_info, HTABLE_TARGET_TIME) &&
+		(!has_end || htable_join_gives_range(root, rel, param_info, HTABLE_TARGET_TIME_END)) &&
+		!htable_join_gives_range(root, rel, param_info, HTABLE_TARGET_KEY);
+}
