@@ -91,7 +91,7 @@ htable_redo_begin(int64 rows, bool is_small)
 	initStringInfo(&running.piece);
 	running.copy = htable_temp_open(TopTransactionResourceOwner, is_small ? SMALL_COMMIT_BYTES : HTABLE_TEMP_WORK_MEM);
 	MemoryContextSwitchTo(running.row_context);
-	htable_redo_clean_up(running.table);
+	htable_redo_clean_up(running.table, htable_pending_bytes(&(Size) {0}));
 	MemoryContextSwitchTo(caller);
 	return true;
 }

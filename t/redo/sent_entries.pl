@@ -71,6 +71,12 @@ $pg->run('VACUUM htable_redo');
 cmp_ok(size(), '<', 300_000, '... and of large ones');
 $open->do('COMMIT');
 
+# The entry has five pieces of 8 MB.
+$pg->run(q{INSERT INTO debit SELECT 'large' || g, repeat('x', 100000) FROM generate_series(1, 400) g});
+my @pieces = map { commit(1, 10); $pg->value('SELECT count(*) FROM htable_redo') } 0 .. 5;
+is("@pieces", '4 3 2 1 0 0', 'small COMMITs remove a large entry piece by piece');
+$pg->run('DELETE FROM debit', 'VACUUM FULL htable_redo');
+
 # VACUUM marks the pages of a large entry all-visible, and the transaction that then removes it fails.
 commit(1, 400_000);
 $pg->run('VACUUM FREEZE htable_redo');
