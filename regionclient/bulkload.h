@@ -75,9 +75,9 @@ extern rc_status rc_bulkload_load_staged_files(rc_bulkload *load, rc_bulk_region
 /*
  * Abandons any work in progress, and removes the staged files and directories within timeout_ms, ignoring interrupts.
  * Requests in flight get half of that time to finish; the pieces' states are not updated.  Only rc_bulkload_close may
- * follow.
+ * follow.  Unless `gives_up` is NULL, it is called before each wait, and may end that.
  */
-extern rc_status rc_bulkload_clean(rc_bulkload *load, int timeout_ms, rc_error *err);
+extern rc_status rc_bulkload_clean(rc_bulkload *load, int timeout_ms, bool (*gives_up) (void), rc_error *err);
 
 /* Frees the load without waiting.  NULL is allowed. */
 extern void rc_bulkload_close(rc_bulkload *load);

@@ -159,7 +159,7 @@ resolve_lost_responses(HtableApply *apply, List *lost)
 
 	Assert(apply->policy->resolves_lost_responses);
 	since = since != 0 ? since : now;
-	htable_sender_heed_interrupts(connection, since);
+	htable_sender_heed_interrupts(since);
 	htable_host_pause(htable_session_host(connection),
 					  now + Min(LOST_RESPONSE_MIN_PAUSE_MS + now - since, LOST_RESPONSE_MAX_PAUSE_MS));
 	if (!htable_change_is_unconditional(apply, linitial(lost)))

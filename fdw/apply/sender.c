@@ -317,14 +317,9 @@ take_results(HtableSender *sender)
 }
 
 void
-htable_sender_heed_interrupts(HtableConnection *connection, int64 heard_at)
+htable_sender_heed_interrupts(int64 heard_at)
 {
-	CHECK_FOR_INTERRUPTS();
-	if (InterruptHoldoffCount == 0 || !(QueryCancelPending || ProcDiePending) ||
-		htable_session_now(connection) - heard_at < PATIENCE_MS)
-		return;
-	InterruptHoldoffCount = 0;
-	CHECK_FOR_INTERRUPTS();
+	htable_host_heed_interrupts(heard_at + PATIENCE_MS);
 }
 
 static void
@@ -333,8 +328,7 @@ heed_interrupts(const HtableSender *sender, int64 began)
 	rc_writer_stats stats;
 
 	rc_writer_get_stats(sender->writer, &stats);
-	htable_sender_heed_interrupts(sender->connection,
-								  Max(sender->heard_at, began) + (int64) Min(stats.added, MORE_PATIENCE_MS));
+	htable_sender_heed_interrupts(Max(sender->heard_at, began) + (int64) Min(stats.added, MORE_PATIENCE_MS));
 }
 
 /* Waits for the outcomes of all actions. */

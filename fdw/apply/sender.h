@@ -114,7 +114,7 @@ extern void htable_sender_check(const HtableSender *sender, const rc_action *act
  * Checks for interrupts during a wait.  Even while COMMIT holds interrupts to avoid a partial write, a cancel ends
  * the wait if no response has come for a while since heard_at (ms by the connection's clock).
  */
-extern void htable_sender_heed_interrupts(HtableConnection *connection, int64 heard_at);
+extern void htable_sender_heed_interrupts(int64 heard_at);
 
 /* Returns a number for rc_action.group that no action of the sender has yet. */
 extern uint64 htable_sender_new_group(HtableSender *sender);

@@ -356,12 +356,24 @@ journal_and_describe_failure(const BulkCommit *commit)
 	return touched ? detail.data : NULL;
 }
 
+/* Time at which the removal of the staged files has begun. */
+static TimestampTz cleanup_began;
+
+/* A cancel leaves the removal as much time as an error would. */
+static bool
+cleanup_is_canceled(void)
+{
+	return (QueryCancelPending || ProcDiePending) &&
+		TimestampDifferenceExceeds(cleanup_began, GetCurrentTimestamp(), CLEANUP_ON_ERROR_TIMEOUT_MS);
+}
+
 /* Removes the staged files of all loads.  A failure is only a WARNING. */
 static void
 remove_staged_files(BulkCommit *commit, int timeout_ms)
 {
 	ListCell   *lc;
 
+	cleanup_began = GetCurrentTimestamp();
 	foreach(lc, commit->stagings)
 	{
 		HtableStagedLoad *staging = lfirst(lc);
@@ -372,7 +384,7 @@ remove_staged_files(BulkCommit *commit, int timeout_ms)
 		if (staging->files == NULL)
 			continue;
 		strlcpy(name, directory != NULL ? directory : "", sizeof(name));
-		if (rc_bulkload_clean(staging->files, timeout_ms, &err) != RC_OK)
+		if (rc_bulkload_clean(staging->files, timeout_ms, cleanup_is_canceled, &err) != RC_OK)
 		{
 			ereport(WARNING,
 					(errmsg("could not remove the staged files in \"%s\"", htable_host_text(name)),

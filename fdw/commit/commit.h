@@ -80,8 +80,11 @@ extern int	htable_batch_plan_size(const HtableBatchPlan *plan, int64 rows_before
 
 /* ---- commit_hold.c ---- */
 
-/* Holds interrupts and disables timeouts before COMMIT sends its first row.  First raises a pending cancel. */
-extern void htable_commit_hold_interrupts(void);
+/*
+ * Holds interrupts and disables timeouts before COMMIT sends its first row, which is now or after the commit record.
+ * First raises a pending cancel.
+ */
+extern void htable_commit_hold_interrupts(bool writes_now);
 
 /* Processes a pending cancel or shutdown between two batches, and then holds interrupts again. */
 extern void htable_commit_process_interrupts(void);

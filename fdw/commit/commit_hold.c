@@ -30,7 +30,7 @@ wake_to_check_for_cancel(void)
 }
 
 void
-htable_commit_hold_interrupts(void)
+htable_commit_hold_interrupts(bool writes_now)
 {
 	Assert(!holds_interrupts);
 	if (wake_timer == MAX_TIMEOUTS)
@@ -44,6 +44,7 @@ htable_commit_hold_interrupts(void)
 	CHECK_FOR_INTERRUPTS();
 	HOLD_INTERRUPTS();
 	holds_interrupts = true;
+	htable_host_commit_is_writing = writes_now;
 	enable_timeout_every(wake_timer, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), CANCEL_CHECK_INTERVAL_MS),
 						 CANCEL_CHECK_INTERVAL_MS);
 }
@@ -59,6 +60,7 @@ htable_commit_process_interrupts(void)
 void
 htable_commit_stop_wakeups(void)
 {
+	htable_host_commit_is_writing = false;
 	if (wake_timer != MAX_TIMEOUTS)
 		disable_timeout(wake_timer, false);
 }

@@ -18,9 +18,11 @@ htable_locate_table(HtableConnection *connection, const char *table_name, void (
 		return false;
 	PG_TRY();
 	{
+		int64		patience = 0;
+
 		while ((status = rc_regionwalk_next(walk, &start, err)) == RC_INTERRUPTED)
 		{
-			CHECK_FOR_INTERRUPTS();
+			htable_host_check_interrupts(&patience);
 			if (poll != NULL)
 				poll();
 		}

@@ -120,8 +120,10 @@ htable_await_probe(HtableProbe *probe, rc_error *failure)
 	*failure = (rc_error) {RC_OK};
 	PG_TRY();
 	{
+		int64		patience = 0;
+
 		while (rc_writer_flush(probe->writer, &err) == RC_INTERRUPTED)
-			CHECK_FOR_INTERRUPTS();
+			htable_host_check_interrupts(&patience);
 		if ((result = rc_writer_next(probe->writer)) != NULL && result->outcome == RC_FAILED)
 			*failure = *result->error;
 		endpoint = rc_writer_endpoint(probe->writer);

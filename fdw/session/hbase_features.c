@@ -41,10 +41,11 @@ htable_servers_can(HtableConnection *connection, const char *table_name, rc_capa
 		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
+		int64		patience = 0;
 		rc_status	status;
 
 		while ((status = rc_capability_query_run(query, &err)) == RC_INTERRUPTED)
-			CHECK_FOR_INTERRUPTS();
+			htable_host_check_interrupts(&patience);
 		if (status != RC_OK)
 			htable_raise(connection, table_name, &err);
 	}

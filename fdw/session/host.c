@@ -25,6 +25,9 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
+/* Time for which a COMMIT that is writing waits for the result of a read in spite of a cancel. */
+#define READ_PATIENCE_MS	3000
+
 struct HtableHost
 {
 	MemoryContext context;		/* All memory of the client; lives as long as the connection. */
@@ -47,6 +50,7 @@ struct HtableHost
 static uint32 wait_events[RC_WAIT_KINDS];
 
 bool		htable_host_is_after_commit = false;
+bool		htable_host_commit_is_writing = false;
 
 static void
 register_wait_event_names(void)
@@ -225,23 +229,41 @@ htable_host_pause(HtableHost *host, int64 until)
 		htable_host_sleep((long) Min(left, INT_MAX));
 }
 
+void
+htable_host_heed_interrupts(int64 until)
+{
+	if (htable_host_commit_is_writing && (QueryCancelPending || ProcDiePending) && host_clock_ms(NULL) >= until)
+		InterruptHoldoffCount = 0;
+	CHECK_FOR_INTERRUPTS();
+}
+
+void
+htable_host_check_interrupts(int64 *until)
+{
+	if (*until == 0)
+		*until = host_clock_ms(NULL) + READ_PATIENCE_MS;
+	htable_host_heed_interrupts(*until);
+}
+
 rc_status
 htable_host_next_row(rc_scanner *scanner, const rc_row **row, rc_error *err)
 {
+	int64		patience = 0;
 	rc_status	status;
 
 	while ((status = rc_scanner_next(scanner, row, err)) == RC_INTERRUPTED)
-		CHECK_FOR_INTERRUPTS();
+		htable_host_check_interrupts(&patience);
 	return status;
 }
 
 rc_status
 htable_host_next_region(rc_regionwalk *walk, const rc_bytes **start, rc_error *err)
 {
+	int64		patience = 0;
 	rc_status	status;
 
 	while ((status = rc_regionwalk_next(walk, start, err)) == RC_INTERRUPTED)
-		CHECK_FOR_INTERRUPTS();
+		htable_host_check_interrupts(&patience);
 	return status;
 }
 

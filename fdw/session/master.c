@@ -72,8 +72,10 @@ htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *na
 	rc_admin_set_result_host(admin, &results);
 	PG_TRY();
 	{
+		int64		patience = 0;
+
 		while ((status = q(admin, bytes, answer, err)) == RC_INTERRUPTED)
-			CHECK_FOR_INTERRUPTS();
+			htable_host_check_interrupts(&patience);
 	}
 	PG_FINALLY();
 	{

@@ -123,7 +123,7 @@ load_staged_pieces(size_t n)
 static void
 close_bulk_load(void)
 {
-	rc_bulkload_clean(load, 1000, &error);
+	rc_bulkload_clean(load, 1000, NULL, &error);
 	rc_bulkload_close(load);
 	rc_client_close(storage);
 	rc_client_close(client);

@@ -197,7 +197,7 @@ await_calls_in_flight(rc_bulkload *load, int64_t until)
 
 	for (int i = 0; i <= RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		while (is_in_flight(i < RC_BULK_MAX_CONCURRENT_LOADS ? &load->lanes[i].rpc : &load->control) &&
-			   rc_client_now(load->cluster) < until)
+			   rc_client_now(load->cluster) < until && rc_bulk_cleanup_may_wait(load, &ignored))
 		{
 			rc_client_want(load->cluster, until, RC_WAIT_WRITE);
 			rc_client_wait(load->cluster, &ignored);
@@ -218,11 +218,11 @@ remove_staging_directory(rc_bulkload *load, int64_t until, rc_error *err)
 	if (load->bulk_token.len == 0)
 		return RC_OK;
 	rc_client_set_deadline(load->cluster, until);
-	while ((status = step_prepare_or_cleanup(load, err)) == RC_AGAIN)
+	while ((status = step_prepare_or_cleanup(load, err)) == RC_AGAIN && rc_bulk_cleanup_may_wait(load, err))
 		rc_client_wait(load->cluster, err);
 	rc_client_set_deadline(load->cluster, deadline);
 	reset_region_call(&load->control);
-	return status;
+	return status == RC_AGAIN ? RC_INTERRUPTED : status;
 }
 
 /*
@@ -238,7 +238,7 @@ time_halfway_to_deadline(const rc_bulkload *load, int64_t until)
 }
 
 rc_status
-rc_bulkload_clean(rc_bulkload *load, int timeout_ms, rc_error *err)
+rc_bulkload_clean(rc_bulkload *load, int timeout_ms, bool (*gives_up) (void), rc_error *err)
 {
 	int64_t		until = rc_client_now(load->cluster) + timeout_ms;
 	int64_t		deadline = load->storage->deadline;
@@ -246,6 +246,7 @@ rc_bulkload_clean(rc_bulkload *load, int timeout_ms, rc_error *err)
 	rc_status	upload;
 	rc_status	status;
 
+	load->gives_up = gives_up;
 	rc_client_set_deadline(load->storage, 0);
 	upload = rc_bulk_abandon_upload(load, time_halfway_to_deadline(load, until), &other);
 	await_calls_in_flight(load, time_halfway_to_deadline(load, until));

@@ -62,7 +62,19 @@ struct rc_bulkload
 	uint64_t	lost_in_round;	/* round of the first lost response since the last loaded piece, or 0 */
 	int64_t		lost_at;
 	int64_t		resumes_at;		/* end of the backoff before this round's first request */
+
+	bool		(*gives_up) (void); /* argument of rc_bulkload_clean */
 };
+
+/* May the cleanup wait?  If not, it fills in err. */
+static inline bool
+rc_bulk_cleanup_may_wait(const rc_bulkload *load, rc_error *err)
+{
+	if (load->gives_up == NULL || !load->gives_up())
+		return true;
+	rc_error_set(err, RC_INTERRUPTED, "the wait for the removal was canceled");
+	return false;
+}
 
 /* ----- bulkload.c ----- */
 
