@@ -95,7 +95,7 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChan
 	part->apply->indexes = htable_indexes_begin_commit(part->apply->connection, pending);
 	part->apply->image_owners = htable_image_owners(htable_pending_server_oid(pending), part->apply->table_name);
 	/* Images need their writers in order, which conditions do not ensure. */
-	if (part->apply->image_owners != NIL && htable_pending_total_rows() > HTABLE_COMMIT_MAX_ROW_LOCKS)
+	if (part->apply->image_owners != NIL && htable_pending_total_rows() > htable_max_rows_locked_by_commit())
 		htable_lock_whole_table_at_commit(pending);
 	if (writer->is_exclusive &&
 		(commit->parts == NIL || ((HtableCommitPart *) llast(commit->parts))->pending != pending))
@@ -238,17 +238,20 @@ compare_by_row_lock_order(const RowLock *x, const RowLock *y)
  * Locks all changed rows.  Checking and then writing is not enough, since a COMMIT whose second row is rejected has
  * written its first.  Statements have locked most rows already; the others are locked in an order that all COMMITs
  * share.  A large COMMIT only reserves rows, so that it can free their memory at once.  Beyond
- * HTABLE_COMMIT_MAX_ROW_LOCKS it only waits for rows, and later locks an exclusive table as a whole.
+ * htable_max_rows_locked_by_commit it only waits for rows, and later locks an exclusive table as a whole.
  */
 static void
 lock_all_changed_rows(Commit *commit)
 {
 	int64		count = htable_pending_total_rows();
-	int64		max_locks = count <= HTABLE_COMMIT_MAX_ROW_LOCKS ? 2 * count : HTABLE_COMMIT_MAX_ROW_LOCKS;
+	int64		max_rows = htable_max_rows_locked_by_commit();
+	int64		max_locks = count <= max_rows ? 2 * count : max_rows;
 	RowLock	   *locks = MemoryContextAlloc(commit->context, sizeof(RowLock) * max_locks);
 	int			n = 0;
 	ListCell   *lc;
 
+	/* Borrowed locks would be taken in the order of the keys. */
+	htable_rowlock_stop_borrowing();
 	rewind_to_first_batch(commit);
 	while (commit->pending != NULL && read_next_batch_of_changes(commit))
 	{
@@ -265,7 +268,7 @@ lock_all_changed_rows(Commit *commit)
 					htable_change_lock_modes(&row->net)
 				};
 
-				if (count > HTABLE_COMMIT_MAX_ROW_LOCKS && (is_exclusive || n == max_locks))
+				if (count > max_rows && (is_exclusive || n == max_locks))
 				{
 					htable_rowlock_acquire(lock.row, lock.modes);
 					continue;

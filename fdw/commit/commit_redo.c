@@ -257,6 +257,8 @@ htable_redo_before_commit(void)
 		running.sender->rest->keys = &running.entry.keys;
 		running.mark = htable_redo_prepare_mark(running.table, &running.entry.tid);
 		(void) htable_redo_lock(head->id, true);
+		if (htable_pending_total_rows() <= htable_max_rows_locked_by_commit())
+			htable_rowlock_show_rows_of_commit(head->id);
 		running.slot = htable_redo_claim_slot(head->id, &running.entry.keys, false, false);
 	}
 	table_close(running.table, NoLock);
@@ -413,6 +415,7 @@ send_entry(void)
 	{
 		htable_redo_mark_sent(running.mark);
 		htable_redo_free_slot(running.entry.head.id);
+		htable_redo_unlock(running.entry.head.id);
 		htable_indexes_remove_obsolete();
 	}
 	htable_host_is_after_commit = false;

@@ -49,6 +49,9 @@ extern HtableLockResult htable_locktable_acquire(const HtableLockRequest *reques
 /* Does this session hold the row in these modes, or in stronger ones? */
 extern bool htable_locktable_holds(uint64 row, int modes, int cluster_mask);
 
+/* Returns the session whose entry has the mode HTABLE_LOCK_WRITE, even if its gate has been released; 0 if none. */
+extern uint64 htable_locktable_writer(uint64 row);
+
 /* Moves a row's lock to another gate of this session.  Returns true if `to` had no entry for the row yet. */
 extern bool htable_locktable_transfer(uint64 row, HtableGate from, HtableGate to);
 

@@ -136,6 +136,9 @@ extern void htable_rowlock_at_subcommit(int level);
 /* Releases the row locks of a nesting level that ends, and of deeper levels.  Raises no error. */
 extern void htable_rowlock_release_from(int level);
 
+/* Likewise for all locks, and returns the borrowed ones to the server's allowance. */
+extern void htable_rowlock_at_xact_end(void);
+
 /* Returns a row's lock identifier; see htable_cluster_of for errors.  A NULL connection stands for all clusters. */
 extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key);
 
@@ -147,13 +150,19 @@ extern bool htable_rowlock_acquire(HtableRowId row, int modes);
 
 /* The locks of foreign keys have twice the limit, and so has each lock FOR KEY SHARE. */
 extern bool htable_rowlock_acquire_within(HtableRowId row, int modes, bool is_for_key);
+
+/* Returns false if the transaction has another lock, or has now borrowed some. */
 extern bool htable_rowlock_limit_is_reached(bool is_for_key);
+extern void htable_rowlock_stop_borrowing(void);
+
+/* Adds the hint to a COMMIT's error 40001, which tells whether the transaction has left rows unlocked. */
+extern int	htable_errhint_for_conflict(void);
 
 /* Raises 54000 if the transaction has reached its limit of row locks, and does not hold this row yet. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);
 
-/* Maximum number of rows that COMMIT locks.  They take 20 MB of shared memory, or 40 MB in exclusive tables. */
-#define HTABLE_COMMIT_MAX_ROW_LOCKS	200000
+/* Returns the number of changed rows up to which COMMIT locks all.  It does not change during a COMMIT. */
+extern int64 htable_max_rows_locked_by_commit(void);
 
 /*
  * Locks a row for COMMIT, ignoring the lock limit; the caller bounds the row count.  If `owner` is not NULL, the lock
@@ -176,6 +185,16 @@ extern uint64 htable_rowlock_reservation_id(const void *owner);
 
 /* Has this transaction locked or reserved the row in these modes? */
 extern bool htable_rowlock_is_held(HtableRowId row, int modes);
+
+/* Tells readers that this session's COMMIT has locked each row of exclusive tables under the ID for all clusters. */
+extern void htable_rowlock_show_rows_of_commit(int64 id);
+
+/*
+ * Return the session that has made that call, and then the one whose COMMIT has locked a row in order to write it; 0
+ * for none.  The result is reliable only while the COMMIT is running.
+ */
+extern uint64 htable_rowlock_session_of_commit(int64 id);
+extern uint64 htable_rowlock_session_of_row(const char *table_name, rc_bytes key);
 
 /* ---- write_stamps.c: recent writes of COMMITs ---- */
 

@@ -10,12 +10,16 @@
  *
  * A reservation is a group that ends with its statement.  A statement reserves the keys that it is going to read,
  * so that it sees the previous holder's writes, and then locks the rows that it changes or returns.
+ *
+ * Beyond its own limit, a transaction borrows locks from an allowance of the whole server, until it ends.  Once it has
+ * been refused, it borrows no more.  So callers can infer that all rows are locked as long as the limit is not reached.
  */
 #include "locktable.h"
 
 #include "access/xact.h"
 #include "common/hashfn.h"
 #include "lib/ilist.h"
+#include "miscadmin.h"
 #include "storage/ipc.h"
 #include "storage/lock.h"
 
@@ -24,6 +28,12 @@
 
 /* A transaction may lock at least "max_locks_per_transaction" times this many rows. */
 #define ROW_LOCKS_PER_PG_LOCK_SLOT	4
+
+/* Number of locks that a transaction borrows at a time. */
+#define ROW_LOCKS_PER_LOAN			10000
+
+/* Number of rows that any COMMIT may lock.  They take 20 MB of shared memory, or 40 MB in exclusive tables. */
+#define MIN_ROW_LOCK_LIMIT_OF_COMMIT	200000
 
 typedef struct LockGroup
 {
@@ -44,6 +54,14 @@ static struct
 	bool		attached;
 	bool		cleans_at_exit;
 }			groups = {DLIST_STATIC_INIT(groups.held), DLIST_STATIC_INIT(groups.released)};
+
+static struct
+{
+	pg_atomic_uint32 *lent;		/* In shared memory: the sum of all transactions' `borrowed`. */
+	uint32		borrowed;
+	bool		is_final;		/* The transaction borrows no more. */
+	bool		was_exceeded;	/* It has left a row unlocked. */
+}			allowance;
 
 /* ---- groups ---- */
 
@@ -91,8 +109,6 @@ htable_rowlock_release_from(int level)
 {
 	dlist_mutable_iter iter;
 
-	if (level == 0)
-		groups.attached = false;
 	dlist_foreach_modify(iter, &groups.held)
 	{
 		LockGroup  *group = dlist_container(LockGroup, node, iter.cur);
@@ -102,11 +118,50 @@ htable_rowlock_release_from(int level)
 	}
 }
 
+/* Mapping the table's memory may fail, and then leaves the entries to the session's next lock. */
+static void
+try_to_remove_released_lock_entries(void)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	uint32		holdoffs = InterruptHoldoffCount;
+
+	PG_TRY();
+	{
+		remove_released_lock_entries();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+		InterruptHoldoffCount = holdoffs;
+		LWLockReleaseAll();
+	}
+	PG_END_TRY();
+}
+
+/* An idle session keeps no more entries than any transaction may have. */
+void
+htable_rowlock_at_xact_end(void)
+{
+	int64		nrows = 0;
+	dlist_iter	iter;
+
+	htable_rowlock_release_from(0);
+	dlist_foreach(iter, &groups.released)
+		nrows += dlist_container(LockGroup, node, iter.cur)->nrows;
+	if (nrows > MIN_ROW_LOCK_LIMIT_PER_XACT)
+		try_to_remove_released_lock_entries();
+	if (allowance.borrowed > 0)
+		(void) pg_atomic_sub_fetch_u32(allowance.lent, allowance.borrowed);
+	allowance.borrowed = 0;
+	groups.attached = allowance.is_final = allowance.was_exceeded = false;
+}
+
 static void
 release_row_locks_at_exit(int code, Datum arg)
 {
 	LWLockReleaseAll();
-	htable_rowlock_release_from(0);
+	htable_rowlock_at_xact_end();
 	remove_released_lock_entries();
 }
 
@@ -169,7 +224,7 @@ grow_group_for_one_more_row(LockGroup *group)
 	group->max_rows = more;
 }
 
-/* ---- locking ---- */
+/* ---- identifiers ---- */
 
 static uint64
 hash_row(uint64 seed, const char *table_name, rc_bytes key)
@@ -192,12 +247,62 @@ htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes
 	return row;
 }
 
+/* ---- limits ---- */
+
 /* Foreign keys get a second allowance, or a load's own rows would leave no lock for the rows that they refer to. */
 static int64
 max_row_locks_per_transaction(bool is_for_key)
 {
 	return Max(MIN_ROW_LOCK_LIMIT_PER_XACT, (int64) max_locks_per_xact * ROW_LOCKS_PER_PG_LOCK_SLOT) *
-		(is_for_key ? 2 : 1);
+		(is_for_key ? 2 : 1) + allowance.borrowed;
+}
+
+static void
+init_lent_locks(void *lent)
+{
+	pg_atomic_init_u32(lent, 0);
+}
+
+/* Returns false if the server's allowance is used up. */
+static bool
+borrow_row_locks(void)
+{
+	uint32		lent;
+	int			loan;
+
+	if (allowance.lent == NULL)
+		allowance.lent = compat_shared_segment("htable_fdw_lent_locks", sizeof(pg_atomic_uint32), init_lent_locks);
+	if (allowance.lent == NULL)
+		return false;
+	lent = pg_atomic_read_u32(allowance.lent);
+	do
+	{
+		if ((loan = Min(ROW_LOCKS_PER_LOAN, htable_shared_row_locks - (int) lent)) <= 0)
+			return false;
+	} while (!pg_atomic_compare_exchange_u32(allowance.lent, &lent, lent + loan));
+	allowance.borrowed += loan;
+	return true;
+}
+
+/* May one more lock follow this many?  It is borrowed if necessary. */
+static bool
+allows_another_lock(int64 nrows, bool is_for_key)
+{
+	while (nrows >= max_row_locks_per_transaction(is_for_key) && !allowance.is_final)
+		allowance.is_final = !borrow_row_locks();
+	return nrows < max_row_locks_per_transaction(is_for_key);
+}
+
+void
+htable_rowlock_stop_borrowing(void)
+{
+	allowance.is_final = true;
+}
+
+int64
+htable_max_rows_locked_by_commit(void)
+{
+	return Max(MIN_ROW_LOCK_LIMIT_OF_COMMIT, MIN_ROW_LOCK_LIMIT_PER_XACT + htable_shared_row_locks);
 }
 
 static int64
@@ -218,8 +323,18 @@ count_rows_locked_by_xact(void)
 bool
 htable_rowlock_limit_is_reached(bool is_for_key)
 {
-	return count_rows_locked_by_xact() >= max_row_locks_per_transaction(is_for_key);
+	return !allows_another_lock(count_rows_locked_by_xact(), is_for_key);
 }
+
+int
+htable_errhint_for_conflict(void)
+{
+	return !allowance.was_exceeded ? errhint("The transaction may succeed if it is run again.") :
+		errhint("The transaction has changed more rows than it can lock, so others have not waited for it. "
+				"Change the rows in batches of 5000, or raise \"htable_fdw.shared_row_locks\".");
+}
+
+/* ---- locking ---- */
 
 /* Locks a row for a group.  With a NULL group the request waits as usual, but leaves no lock. */
 static bool
@@ -250,6 +365,7 @@ htable_rowlock_acquire_within(HtableRowId row, int modes, bool is_for_key)
 	bool		is_below_limit = !htable_rowlock_limit_is_reached(is_for_key);
 
 	attach_and_purge_lock_table();
+	allowance.was_exceeded |= !is_below_limit;
 	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);
 	return is_below_limit;
 }
@@ -268,7 +384,7 @@ htable_rowlock_check_limit(HtableRowId row, int modes)
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting",
 						max_row_locks_per_transaction(modes == HTABLE_LOCK_KEY_SHARE)),
-				 errhint("Lock fewer rows in a transaction.")));
+				 errhint("Lock fewer rows in a transaction, or raise \"htable_fdw.shared_row_locks\".")));
 }
 
 void
@@ -293,7 +409,7 @@ htable_lock_row_provisionally(const void *owner, HtableRowId row, int modes, boo
 
 	attach_and_purge_lock_table();
 	group = find_or_add_lock_group(owner);
-	return lock_row_for_group(group->nrows < max_row_locks_per_transaction(false) ? group : NULL, row, modes, no_wait);
+	return lock_row_for_group(allows_another_lock(group->nrows, false) ? group : NULL, row, modes, no_wait);
 }
 
 void
@@ -314,6 +430,34 @@ htable_rowlock_reservation_id(const void *owner)
 	const LockGroup *group = find_lock_group(owner, GetCurrentTransactionNestLevel());
 
 	return group != NULL ? group->gate : 0;
+}
+
+/* ---- the rows of another session's COMMIT ---- */
+
+/* No HBase table has the empty name. */
+static HtableRowId
+lock_id_of_commit(int64 id)
+{
+	return htable_rowlock_id(NULL, "", htable_bytes_view((const char *) &id, sizeof(id)));
+}
+
+void
+htable_rowlock_show_rows_of_commit(int64 id)
+{
+	htable_rowlock_acquire_for_commit(NULL, lock_id_of_commit(id), HTABLE_LOCK_WRITE);
+}
+
+uint64
+htable_rowlock_session_of_commit(int64 id)
+{
+	htable_locktable_attach();
+	return htable_locktable_writer(lock_id_of_commit(id).hashes[0]);
+}
+
+uint64
+htable_rowlock_session_of_row(const char *table_name, rc_bytes key)
+{
+	return htable_locktable_writer(htable_rowlock_id(NULL, table_name, key).hashes[0]);
 }
 
 /* ---- ends of transactions ---- */

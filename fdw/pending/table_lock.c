@@ -180,7 +180,7 @@ compare_by_table_then_mode(const ListCell *a, const ListCell *b)
 void
 htable_table_lock_for_commit(void)
 {
-	LOCKMODE	exclusive_table_mode = htable_pending_total_rows() > HTABLE_COMMIT_MAX_ROW_LOCKS ?
+	LOCKMODE	exclusive_table_mode = htable_pending_total_rows() > htable_max_rows_locked_by_commit() ?
 		ExclusiveLock : ShareLock;
 	List	   *requests = NIL;
 	ListCell   *lc;

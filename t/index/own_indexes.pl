@@ -168,6 +168,7 @@ for (   [ q{INSERT INTO t VALUES (-1, 'w')}, 'COMMIT', q{(-2, 'w')}, '23505' ],
 	$db->do($end);
 	is(awaited_state(), $expected, "$second waits for $first; $end");
 }
+$_->do('SET htable_fdw.shared_row_locks = 0') for $db, $other;
 for my $order ([ $db, $other, 20_000 ], [ $other, $db, 30_000 ])
 {
 	my ($winner, $loser, $from) = @$order;

@@ -183,7 +183,8 @@ for my $case (
 	$first->do('ROLLBACK');
 }
 
-$first->do($_) for 'BEGIN', 'UPDATE two SET n = 0 WHERE id BETWEEN 1 AND 10050', 'SAVEPOINT s';
+$first->do($_) for 'BEGIN; SET LOCAL htable_fdw.shared_row_locks = 0',
+	'UPDATE two SET n = 0 WHERE id BETWEEN 1 AND 10050', 'SAVEPOINT s';
 is(outcome($first, 'SELECT FROM two WHERE id = 10100 FOR UPDATE NOWAIT'), 'SQLSTATE 54000',
 	'NOWAIT is refused beyond the limit of a transaction');
 $first->do('ROLLBACK TO s');

@@ -12,6 +12,7 @@ use Test::More;
 
 my $t = HTableTest->begin('key_batches');
 my ($db, $other) = map { $t->connect } 1, 2;
+$_->do('SET htable_fdw.shared_row_locks = 0') for $db, $other;
 $db->do(<<'SQL');
 CREATE TABLE feed (id int PRIMARY KEY);
 CREATE TABLE entry (id int PRIMARY KEY, code text UNIQUE, note text);
