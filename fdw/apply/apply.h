@@ -329,7 +329,10 @@ extern HtableMultiGet htable_make_get_for_changes(const HtableApply *apply, List
 /* Tells a long lookup the foreign table and the kind of its first change, for the choice between Gets and scans. */
 extern void htable_describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first);
 
-/* Must the lookup read the whole row, since the change's conditions do not give its before-image? */
+/* Has the change's before-image only the cells that it writes?  `apply` must have image_owners. */
+extern bool htable_change_has_partial_image(const HtableApply *apply, const HtableRowChange *row);
+
+/* Must the lookup read the cells of the change's before-image, since its conditions do not give them? */
 extern bool htable_change_needs_lookup_for_image(const HtableApply *apply, const HtableRowChange *row);
 
 /* Returns a lookup without its callback, and empties the rows' `current` for its results. */

@@ -194,17 +194,17 @@ htable_describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first
 
 /*
  * Returns the qualifiers that changes compare or write, if the lookup should strip all other values because a statement
- * has found them large.  Otherwise returns NIL.
+ * has found them large, or because partial images need none of them.  Otherwise returns NIL.
  */
 static List *
-qualifiers_beside_large_values(const List *rows)
+qualifiers_beside_large_values(const List *rows, bool for_images)
 {
 	NameSet    *used = palloc0(sizeof(NameSet));
 	List	   *qualifiers = NIL;
 	const ListCell *lc;
 
 	if (!htable_enable_projection ||
-		!htable_has_row_hint(((HtableRowChange *) linitial(rows))->relid, HTABLE_HINT_LARGE_VALUES))
+		!(for_images || htable_has_row_hint(((HtableRowChange *) linitial(rows))->relid, HTABLE_HINT_LARGE_VALUES)))
 		return NIL;
 	foreach(lc, rows)
 	{
@@ -222,6 +222,37 @@ qualifiers_beside_large_values(const List *rows)
 	return qualifiers;
 }
 
+/* Returns the foreign table that gets the change's image, if that is only the one through which it is written. */
+static const HtableImageOwner *
+sole_image_owner(const HtableApply *apply, const HtableRowChange *row)
+{
+	const HtableImageOwner *owner = linitial(apply->image_owners);
+
+	return list_length(apply->image_owners) == 1 && owner->relid == row->relid ? owner : NULL;
+}
+
+/* The row must exist, and the change must list all cells that it replaces. */
+bool
+htable_change_has_partial_image(const HtableApply *apply, const HtableRowChange *row)
+{
+	const HtableImageOwner *owner = sole_image_owner(apply, row);
+	const rc_netrow *net = &row->net;
+
+	return owner != NULL && owner->takes_partial_images && net->nexists > 0 && net->ncells > 0 &&
+		net->nversions == 0 && !rc_netrow_has_any_family(&net->emptied) && !rc_netrow_has_any_family(&net->absent);
+}
+
+static bool
+compares_written_cells(const rc_netrow *net)
+{
+	for (size_t i = 0; i < net->ncells; i++)
+	{
+		if (!htable_change_compares_column(net, net->cells[i].family, net->cells[i].qualifier))
+			return false;
+	}
+	return true;
+}
+
 bool
 htable_change_needs_lookup_for_image(const HtableApply *apply, const HtableRowChange *row)
 {
@@ -229,9 +260,10 @@ htable_change_needs_lookup_for_image(const HtableApply *apply, const HtableRowCh
 
 	if (likely(apply->image_owners == NIL) || !rc_netrow_has_writes(&row->net))
 		return false;
-	owner = linitial(apply->image_owners);
-	if (list_length(apply->image_owners) > 1 || owner->relid != row->relid)
+	if ((owner = sole_image_owner(apply, row)) == NULL)
 		return true;
+	if (htable_change_has_partial_image(apply, row))
+		return !compares_written_cells(&row->net);
 	return !rc_netrow_has_any_family(&row->net.absent) &&
 		!(owner->has_one_cell && row->net.ncompared == 1 && row->net.compared->value.data != NULL);
 }
@@ -244,7 +276,8 @@ htable_make_column_lookup(const HtableApply *apply, List *rows)
 	HtableMultiGet *get = &lookup->get;
 	bool		needs_old_entries = false;
 	bool		needs_all_values = false;
-	bool		needs_images = false;
+	bool		needs_whole_images = false;
+	bool		needs_partial_images = false;
 	ListCell   *lc;
 
 	*lookup = (HtableColumnLookup) {htable_make_get_for_changes(apply, rows), PG_INT64_MAX};
@@ -257,7 +290,8 @@ htable_make_column_lookup(const HtableApply *apply, List *rows)
 		HtableRowChange *row = lfirst(lc);
 
 		row->current.ncells = 0;
-		needs_images |= htable_change_needs_lookup_for_image(apply, row);
+		if (htable_change_needs_lookup_for_image(apply, row))
+			*(htable_change_has_partial_image(apply, row) ? &needs_partial_images : &needs_whole_images) = true;
 		needs_old_entries |= htable_change_affects_indexes(apply->indexes, &row->net) &&
 			!rc_netrow_has_any_family(&row->net.absent);
 		lookup->earliest = Min(lookup->earliest, htable_earliest_explicit_timestamp(&row->net));
@@ -274,14 +308,16 @@ htable_make_column_lookup(const HtableApply *apply, List *rows)
 			needs_all_values = true;
 		}
 	}
-	if (!get->no_values && !needs_all_values && (get->but_values_of = qualifiers_beside_large_values(rows)) != NIL)
+	get->no_values &= !needs_partial_images;
+	if (!get->no_values && !needs_all_values &&
+		(get->but_values_of = qualifiers_beside_large_values(rows, needs_partial_images)) != NIL)
 		get->no_values = true;
 	htable_describe_rows_of_lookup(get, linitial(rows));
 	if (get->nfamilies > 1 && htable_enable_projection && get->nkeys > 1)
 		get->used = families_used_by_changes(get, rows);
 	if (needs_old_entries)
 		htable_indexes_widen_lookup(apply->indexes, get);
-	if (needs_images)
+	if (needs_whole_images)
 	{
 		get->no_values = false;
 		get->max_versions = 1;

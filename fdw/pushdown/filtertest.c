@@ -103,6 +103,14 @@ htable_filterplan_keeps_cell(const HtableTest *test, const HtableMapping *mappin
 		passes_family_qualifier_test(test, cell);
 }
 
+List *
+htable_filterplan_columns(const HtableTest *test, List *columns)
+{
+	for (int i = 0; i < test->nmembers; i++)
+		columns = htable_filterplan_columns(test->members[i], columns);
+	return test->column != NULL ? list_append_unique_ptr(columns, unconstify(HtableColumn *, test->column)) : columns;
+}
+
 bool
 htable_filterplan_is_exact(const HtableTest *test)
 {

@@ -95,7 +95,7 @@ htable_start_get_of_rows(const HtableMultiGet *get, rc_scanner_stats *total)
 void
 htable_get_rows_by_key(const HtableMultiGet *get, rc_scanner_stats *total)
 {
-	HtableFetch own = {get->connection, get->table_name, total, get->denied};
+	HtableFetch own = {get->connection, get->table_name, total, get->denied,.snapshot = get->snapshot};
 	HtableFetch *fetch = get->started != NULL ? get->started : &own;
 	rc_read		read = {0};
 

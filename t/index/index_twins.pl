@@ -203,7 +203,8 @@ for my $layout ('plain', 'salted', 'parent', 'packed')
 	my $options = $declaration->{options};
 	delete @$options{qw(salt_buckets key_prefix)} unless $salt;
 	@$options{qw(row_marker exclusive write_mode)} = ("$declaration->{columns}[1]{family}:_", 'on', 'transaction');
-	pack_cells($declaration, 'n') if grep { $_ eq 'packed' } $layout, $ENV{HTABLE_TEST_LAYOUT} // ();
+	pack_cells($declaration, 'n', $ENV{HTABLE_TEST_MVCC} ? qw(u s) : ())
+		if grep { $_ eq 'packed' } $layout, $ENV{HTABLE_TEST_LAYOUT} // ();
 	$t->htool("drop\t$name");
 	$local->do(create_twin($declaration, 't'));
 	$foreign->do($_) for qq{SELECT htable_create_table('hbase', '$name', '["a", "b", "c"]')},

@@ -62,6 +62,14 @@ sub use_mvcc
 	return @$options{qw(mvcc exclusive write_mode element_widths)} = (qw(on on transaction), '');
 }
 
+# For partial images, two of three tables leave some of their columns in cells of their own.
+sub own_cells
+{
+	my ($d, $number) = @_;
+	my @names = map { $_->{name} } @{ $d->{columns} };
+	return $ENV{HTABLE_TEST_MVCC} && $number % 3 ? @names[ grep { ($_ + $number) % 2 } keys @names ] : ();
+}
+
 open_sessions(sub { $t->connect });
 prepare_database(foreign_session());
 my $failures = 0;
@@ -70,8 +78,8 @@ for my $number ($first .. $first + $declarations - 1)
 	srand $seed * 100_003 + $number;
 	my $d = random_declaration(foreign_session()->{pg_server_version} >= 180_000);
 	enlarge($d, LARGE_SCALE) if $number % LARGE_EVERY == 2;
-	push @{ $d->{traits} }, 'packed'
-		if ($number % PACKED_EVERY == 0 || ($ENV{HTABLE_TEST_LAYOUT} // '') eq 'packed') && pack_cells($d);
+	push @{ $d->{traits} }, 'packed' if ($number % PACKED_EVERY == 0 || ($ENV{HTABLE_TEST_LAYOUT} // '') eq 'packed')
+		&& pack_cells($d, own_cells($d, $number));
 	use_mvcc($d) if $ENV{HTABLE_TEST_MVCC};
 	@$d{qw(hbase_table clock)} = (empty_hbase_table($d), 1_000_000 * $number);
 	unless (eval { try_declaration($d, STATEMENTS); 1 })

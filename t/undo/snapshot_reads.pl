@@ -2,7 +2,8 @@
 #
 # Writers change each table and its local twin in one transaction.  Readers compare the two: within one statement in
 # READ COMMITTED, and in REPEATABLE READ after others have committed.  One table is salted, one has partitions, and one
-# has a parent.  Small responses and windows make unordered scans leave the order of keys.
+# has a parent.  Some columns have cells of their own.  Small responses and windows make unordered scans leave the order
+# of keys.
 use strict;
 use warnings;
 
@@ -21,7 +22,7 @@ note 'HTABLE_TEST_SEED=', srand($ENV{HTABLE_TEST_SEED} // 1);
 my $t = HTableTest->begin('snapshot_reads');
 my $db = $t->connect;
 my @tables = qw(plain salted parted parent);
-my $columns = 'g int, id int, tag int, n bigint, note text, rare bigint, PRIMARY KEY (g, id)';
+my $columns = 'g int, id int, tag int, n bigint, note text COLLATE "C", rare bigint, PRIMARY KEY (g, id)';
 my $rows = 'SELECT g, id, (g * id) % 500, id % 7, repeat(md5(id::text), 4), CASE WHEN id % 50 = 1 THEN id END'
 	. ' FROM generate_series(1, ' . GROUPS . ') g, generate_series(1, ' . IDS . ', 2) id';
 
@@ -39,12 +40,13 @@ $db->do(<<"SQL");
 CREATE FOREIGN TABLE salted (g int NOT NULL, id int NOT NULL,
 	tag int OPTIONS (column 'd:_', element '1', position '1'),
 	n bigint OPTIONS (column 'd:_', element '2', position '5'),
-	note text OPTIONS (column 'd:_', element '3'), rare bigint)
+	note text OPTIONS (column 'd:_', element '3') COLLATE "C", rare bigint)
 SERVER hbase OPTIONS (table_name '@{[ $t->table('salted') ]}', family 'd', key 'g, id', encoding 'postgres',
 	row_marker 'd:_', salt_buckets '4', exclusive 'on', write_mode 'transaction')
 SQL
 $db->do("INSERT INTO $_ $rows; CREATE INDEX ON $_ (tag); ANALYZE $_") for qw(plain parent salted);
 $db->do("INSERT INTO $_ $rows; ANALYZE $_") for 'parted', map {"${_}_twin"} @tables;
+$db->do("ALTER TABLE $_ ALTER note SET STORAGE EXTERNAL") for qw(plain parted0);
 move($_) for qw(plain parent parted0 parted5);
 $db->do("SELECT htable_split('hbase', '@{[ $t->table('plain') ]}', '\\x80000006'::bytea)");
 $db->do(q{SELECT htable_add_parent('parent')});
@@ -104,7 +106,8 @@ sub queries
 	my $loops = join '; ', map {"SET LOCAL enable_$_ = off"} qw(hashjoin mergejoin);
 	return (map({ [ $_, '' ] } 'TABLE @', 'SELECT count(*) FROM @', 'SELECT count(rare) FROM @', 'SELECT g, id FROM @',
 		'SELECT * FROM @ WHERE n = 3', 'SELECT id, rare FROM @ WHERE rare IS NOT NULL',
-		'SELECT id FROM @ WHERE rare > 9',
+		'SELECT id FROM @ WHERE rare > 9', q{SELECT * FROM @ WHERE note < '4'}, 'SELECT id, n FROM @ WHERE note IS NULL',
+		q{SELECT id, rare FROM @ WHERE note > 'c' AND n < 5 ORDER BY g DESC, id DESC LIMIT 40},
 		"SELECT * FROM @ WHERE g = $g AND id = $id", "SELECT * FROM @ WHERE g IN (2, $g) AND id IN ($keys)",
 		"SELECT * FROM @ WHERE g = $g AND id IN ($keys) ORDER BY id DESC LIMIT 7",
 		"SELECT * FROM @ WHERE g IN (1, 5, $g) AND id > $id", "SELECT * FROM @ WHERE id = $id",
@@ -119,6 +122,7 @@ sub queries
 		"SELECT x, (SELECT sum(id) FROM @ WHERE n = x) FROM generate_series(0, 9) x",
 		'SELECT id FROM @ WHERE g = 1 UNION ALL SELECT id FROM @ WHERE g = 2'),
 		map({ [ $_, $parallel ] } 'SELECT g, sum(n), sum(hashtext(note)) FROM @ GROUP BY g',
+			q{SELECT g, sum(n), sum(hashtext(note)) FROM @ WHERE note > '4' GROUP BY g},
 			'SELECT * FROM @ WHERE hashint4(id) > 0 ORDER BY g DESC, id DESC'),
 		map { [ $_, $loops ] } "SELECT t.* FROM generate_series(1, 200) x JOIN @ t ON g = $g AND id = 2 * x",
 			'SELECT t.* FROM generate_series(1, 20) x JOIN @ t ON tag = x');
