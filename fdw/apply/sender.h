@@ -112,7 +112,7 @@ extern void htable_sender_check(const HtableSender *sender, const rc_action *act
 
 /*
  * Checks for interrupts during a wait.  Even while COMMIT holds interrupts to avoid a partial write, a cancel ends
- * the wait if no response has come for a while since heard_at (ms by the connection's clock).
+ * the wait if no response has come for a while since heard_at (in ms of the client's clock).
  */
 extern void htable_sender_heed_interrupts(int64 heard_at);
 

@@ -250,7 +250,7 @@ lock_all_changed_rows(Commit *commit)
 	int			n = 0;
 	ListCell   *lc;
 
-	/* Borrowed locks would be taken in the order of the keys. */
+	/* A loan would let the loop below lock rows in key order, and so deadlock with a COMMIT that uses the shared order. */
 	htable_rowlock_stop_borrowing();
 	rewind_to_first_batch(commit);
 	while (commit->pending != NULL && read_next_batch_of_changes(commit))

@@ -151,12 +151,17 @@ extern bool htable_rowlock_acquire(HtableRowId row, int modes);
 /* The locks of foreign keys have twice the limit, and so has each lock FOR KEY SHARE. */
 extern bool htable_rowlock_acquire_within(HtableRowId row, int modes, bool is_for_key);
 
-/* Returns false if the transaction has another lock, or has now borrowed some. */
+/* Is there no room for one more lock?  If necessary, this borrows from the server's allowance first. */
 extern bool htable_rowlock_limit_is_reached(bool is_for_key);
+
+/* Keeps the transaction's limit at what it has borrowed so far. */
 extern void htable_rowlock_stop_borrowing(void);
 
 /* Adds the hint to a COMMIT's error 40001, which tells whether the transaction has left rows unlocked. */
 extern int	htable_errhint_for_conflict(void);
+
+/* Like htable_rowlock_acquire, for a lock that must leave the borrowed ones to the rows. */
+extern void htable_rowlock_acquire_without_loan(HtableRowId row, int modes);
 
 /* Raises 54000 if the transaction has reached its limit of row locks, and does not hold this row yet. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);

@@ -377,6 +377,15 @@ htable_rowlock_acquire(HtableRowId row, int modes)
 }
 
 void
+htable_rowlock_acquire_without_loan(HtableRowId row, int modes)
+{
+	bool		is_below_limit = count_rows_locked_by_xact() < max_row_locks_per_transaction(false) - allowance.borrowed;
+
+	attach_and_purge_lock_table();
+	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);
+}
+
+void
 htable_rowlock_check_limit(HtableRowId row, int modes)
 {
 	if (htable_rowlock_limit_is_reached(modes == HTABLE_LOCK_KEY_SHARE) && !htable_rowlock_is_held(row, modes))

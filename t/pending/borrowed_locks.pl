@@ -129,9 +129,12 @@ my @sizes = map {
 	$_->do('UPDATE item SET token = 0 WHERE id % 2 = 0');
 	shared_bytes();
 } $large, $rival, $small;
-cmp_ok($sizes[-1], '<=', $sizes[0], 'further large transactions reuse the shared memory') or diag "@sizes";
+
+# The locks of each take over 10 MB.  PostgreSQL frees and adds segments of up to 4 MB as they become empty or full.
+cmp_ok($sizes[-1] - $sizes[0], '<', 8e6, 'further large transactions reuse the shared memory') or diag "@sizes";
+$pg->run('CREATE UNIQUE INDEX ON item (code)');
 beside_application('DELETE FROM item WHERE id % 2 = 0');
-is($pg->value('SELECT count(*) FROM item WHERE id % 2 = 0'), 0, '... which leaves no row');
+is($pg->value('SELECT count(*) FROM item WHERE id % 2 = 0'), 0, '... which leaves no row, although each has a unique value');
 
 $pg->run('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $pg->finish;
