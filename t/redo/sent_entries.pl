@@ -4,6 +4,7 @@
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
@@ -75,6 +76,18 @@ $open->do('COMMIT');
 $pg->run(q{INSERT INTO debit SELECT 'large' || g, repeat('x', 100000) FROM generate_series(1, 400) g});
 my @pieces = map { commit(1, 10); $pg->value('SELECT count(*) FROM htable_redo') } 0 .. 5;
 is("@pieces", '4 3 2 1 0 0', 'small COMMITs remove a large entry piece by piece');
+
+my @loaders = map { $pg->session } 1 .. 6;
+for my $round (1 .. 4)
+{
+	$_->do("BEGIN; INSERT INTO debit SELECT concat($round, pg_backend_pid(), '-', g), repeat('x', 100000)"
+		. ' FROM generate_series(1, 40) g') for @loaders;
+	$_->do('COMMIT', { pg_async => PG_ASYNC }) for @loaders;
+	$_->pg_result for @loaders;
+}
+cmp_ok($pg->value('SELECT count(DISTINCT id) FROM htable_redo'), '<=', scalar @loaders,
+	'entries do not pile up if COMMITs begin together');
+commit(1, 10);
 $pg->run('DELETE FROM debit', 'VACUUM FULL htable_redo');
 
 # VACUUM marks the pages of a large entry all-visible, and the transaction that then removes it fails.
