@@ -60,6 +60,9 @@ sub drafts { return join('', $_[0] =~ /^# (.*\n)/mg) =~ s/^kind:$/kind: text/mgr
 
 my ($passes, $fails) = (qr/\Apasses\n(?!.*^not ok)/ms, qr/\Afails\n.*^not ok/ms);
 
+is(verdict(entry('setting: a.b=0'), 'options', $_->[0]), "passes\n$_->[1]", "a setting applies only to its test: $_->[0]")
+	for [ 'one', ' -c a.b=0' ], [ 'two', '' ];
+
 subtest 'SQL tests' => sub {
 	my $listed = entry('line: 2', '-b', '+x');
 	like(sql("a\nb\nc\nb\n", ''), $passes, 'an equal result passes');

@@ -147,7 +147,8 @@ previous_program() {
     if [[ $1 == sql/* ]]; then
         exec "${PREVIOUS_JUDGE[@]}" sql "$1" "$ROOT/expected/${1#sql/}.out" "$output"
     fi
-    (test_program "$1") >"$output" 2>&1 || code=$?
+    PGOPTIONS+=$("${PREVIOUS_JUDGE[@]}" options "$1")
+    (export PGOPTIONS && test_program "$1") >"$output" 2>&1 || code=$?
     exec "${PREVIOUS_JUDGE[@]}" script "$1" "$output" "$code"
 }
 
