@@ -44,15 +44,6 @@ add_family_filter(List *filters, const rc_net_families *families)
 
 /* ---- tests that columns are unchanged ---- */
 
-static int
-compare_cells_in_hbase_order(const void *a, const void *b)
-{
-	const rc_cell *x = a;
-	const rc_cell *y = b;
-
-	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
-}
-
 /* Moves the columns that must have a value from `found` to a new array of cells, sorted in HBase's order. */
 static rc_cell *
 extract_columns_with_values(HtableCompared *found, int *n, int *ncells)
@@ -73,7 +64,7 @@ extract_columns_with_values(HtableCompared *found, int *n, int *ncells)
 		}
 	}
 	*n = kept;
-	qsort(cells, *ncells, sizeof(rc_cell), compare_cells_in_hbase_order);
+	qsort(cells, *ncells, sizeof(rc_cell), htable_cell_order);
 	return cells;
 }
 

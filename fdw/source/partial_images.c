@@ -11,20 +11,34 @@
 
 /* ---- columns ---- */
 
-static void
-add_column(HtableColumnList *list, rc_bytes family, rc_bytes qualifier)
+bool
+htable_column_list_has(HtableColumnList list, rc_bytes family, rc_bytes qualifier)
 {
-	rc_column  *columns = palloc_array(rc_column, list->n + 1);
+	bool		found = false;
 
-	for (size_t i = 0; i < list->n; i++)
-	{
-		columns[i] = list->columns[i];
-		if (rc_bytes_equal(columns[i].family, family) &&
-			(columns[i].any_qualifier || rc_bytes_equal(columns[i].qualifier, qualifier)))
-			return;
-	}
-	columns[list->n] = (rc_column) {family, qualifier};
-	*list = (HtableColumnList) {columns, list->n + 1};
+	for (const rc_column *column = list.columns; !found && column < list.columns + list.n; column++)
+		found = rc_bytes_equal(column->family, family) &&
+			(column->any_qualifier || rc_bytes_equal(column->qualifier, qualifier));
+	return found;
+}
+
+static HtableColumnList
+with_column(HtableColumnList list, rc_bytes family, rc_bytes qualifier)
+{
+	rc_column  *columns = palloc_array(rc_column, list.n + 1);
+
+	for (size_t i = 0; i < list.n; i++)
+		columns[i] = list.columns[i];
+	columns[list.n] = (rc_column) {family, qualifier};
+	return (HtableColumnList) {columns, list.n + !htable_column_list_has(list, family, qualifier)};
+}
+
+/* Returns columns of which every row has one.  An empty list stands for all columns. */
+static HtableColumnList
+with_marker(HtableColumnList list, const HtableMapping *mapping)
+{
+	return list.n > 0 && mapping->has_marker ? with_column(list, mapping->marker_family, mapping->marker_qualifier) :
+		(HtableColumnList) {0};
 }
 
 /* Does the row settle all these columns?  One must have a value, which shows that the row has existed. */
@@ -66,14 +80,12 @@ htable_needs_of_request(const HtableScanDesc *desc, const HtableRequest *request
 	ListCell   *lc;
 
 	*needs = (HtableImageNeeds) {
-		request->test,.selected = selected,.fetched = selected,
-		.time_from = request->test == NULL ? request->read.time_from : 0
+		request->test,.selected = selected,
+		.selects_all_rows = request->read.time_from == 0 && with_marker(selected, desc->mapping).n == selected.n
 	};
 	foreach(lc, request->test != NULL ? htable_filterplan_columns(request->test, NIL) : NIL)
-		add_column(&needs->tested, ((HtableColumn *) lfirst(lc))->family, ((HtableColumn *) lfirst(lc))->qualifier);
-	/* The column that shows whether a row exists may have become NOT NULL only after the image. */
-	if (selected.n > 0 && desc->mapping->has_marker && intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER_ATTNO)) != 0)
-		add_column(&needs->fetched, desc->mapping->marker_family, desc->mapping->marker_qualifier);
+		needs->tested = with_column(needs->tested, ((HtableColumn *) lfirst(lc))->family,
+									((HtableColumn *) lfirst(lc))->qualifier);
 	return needs;
 }
 
@@ -106,15 +118,6 @@ typedef struct Completion
 	HtableColumnList wanted;
 } Completion;
 
-static int
-compare_cells(const void *a, const void *b)
-{
-	const rc_cell *x = a;
-	const rc_cell *y = b;
-
-	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
-}
-
 /* Copies the cells of the columns that the row lacks. */
 static void
 add_missing_cells(const Completion *completion, const rc_row *newer)
@@ -139,7 +142,7 @@ add_missing_cells(const Completion *completion, const rc_row *newer)
 		memcpy(cells, row->cells, sizeof(rc_cell) * row->ncells);
 		memcpy(cells + row->ncells, added.cells, sizeof(rc_cell) * added.ncells);
 		*row = (rc_row) {row->key, cells, row->ncells + added.ncells};
-		qsort(cells, row->ncells, sizeof(rc_cell), compare_cells);
+		qsort(cells, row->ncells, sizeof(rc_cell), htable_cell_order);
 	}
 	MemoryContextSwitchTo(caller);
 }
@@ -161,8 +164,38 @@ htable_complete_image(const HtableImageSet *set, HtablePartialRow *partial, cons
 	Completion	completion = {CurrentMemoryContext, &partial->row, wanted};
 
 	Assert(partial->image->is_partial && partial->row.ncells > 0);
-	if (htable_visit_later_images(set, partial->image, add_cells_of_image, &completion))
-		add_missing_cells(&completion, current);
+	if (!htable_visit_later_images(set, partial->image, add_cells_of_image, &completion))
+		return;
+	/* A writer that leaves no image has deleted the row, and snapshots see its writes. */
+	if (current->ncells == 0)
+		partial->row.ncells = 0;
+	add_missing_cells(&completion, current);
+}
+
+static bool
+image_lacks_columns(void *columns, const HtableImage *image)
+{
+	rc_row		row = htable_row_of_image(image, image->key);
+	bool		lacks = image->is_partial;
+
+	for (const rc_cell *cell = row.cells; lacks && cell < row.cells + row.ncells; cell++)
+		lacks = !htable_column_list_has(*(HtableColumnList *) columns, cell->family, cell->qualifier);
+	return lacks;
+}
+
+static bool
+columns_are_unchanged(const HtableImageSet *set, const HtableImage *first, HtableColumnList columns)
+{
+	return image_lacks_columns(&columns, first) && htable_visit_later_images(set, first, image_lacks_columns, &columns);
+}
+
+bool
+htable_filter_has_decided(const HtableImageSet *set, const HtableImageNeeds *needs, const HtableImage *first,
+						  bool is_returned)
+{
+	return needs->tested.n > 0 && columns_are_unchanged(set, first, needs->tested) &&
+		(is_returned || needs->selects_all_rows ||
+		 (needs->selected.n > 0 && columns_are_unchanged(set, first, needs->selected)));
 }
 
 /* ---- batches ---- */
@@ -193,8 +226,9 @@ complete_rows_up_to(void *ctx, int index, const rc_row *current)
 }
 
 static void
-fetch_columns(HtableScanDesc *desc, FetchedRows fetched, int64 time_from)
+fetch_columns(HtableScanDesc *desc, FetchedRows fetched)
 {
+	HtableColumnList read = with_marker(fetched.columns, desc->mapping);
 	int			n = list_length(fetched.rows);
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
 
@@ -202,8 +236,8 @@ fetch_columns(HtableScanDesc *desc, FetchedRows fetched, int64 time_from)
 	for (int i = 0; i < n; i++)
 		keys[i] = ((HtablePartialRow *) list_nth(fetched.rows, i))->row.key;
 	htable_get_rows_by_key(&(HtableMultiGet) {
-		.connection = desc->connection,.table_name = desc->mapping->table_name,.columns = fetched.columns.columns,
-		.ncolumns = (int) fetched.columns.n,.keys = keys,.nkeys = n,.time_from = time_from,
+		.connection = desc->connection,.table_name = desc->mapping->table_name,.columns = read.columns,
+		.ncolumns = (int) read.n,.keys = keys,.nkeys = n,
 		.options = desc->mapping->options,.mapping = desc->mapping,.expected = RC_EXPECT_PRESENT,
 		.snapshot = fetched.set->snapshot,.take = complete_rows_up_to,.ctx = &fetched
 	}, &desc->counters.stats);
@@ -224,13 +258,13 @@ htable_fetch_rest_of_images(HtableScanDesc *desc, const HtableImageSet *set, con
 		if (!htable_image_has_tested_cells(needs, &((HtablePartialRow *) lfirst(lc))->row))
 			untested = lappend(untested, lfirst(lc));
 	}
-	fetch_columns(desc, (FetchedRows) {set, needs->tested, untested}, 0);
+	fetch_columns(desc, (FetchedRows) {set, needs->tested, untested});
 	foreach(lc, rows)
 	{
 		const rc_row *row = &((HtablePartialRow *) lfirst(lc))->row;
 
-		if (!has_columns(row, needs->selected) && passes_test(needs, row))
+		if (row->ncells > 0 && !has_columns(row, needs->selected) && passes_test(needs, row))
 			passed = lappend(passed, lfirst(lc));
 	}
-	fetch_columns(desc, (FetchedRows) {set, needs->fetched, passed}, needs->time_from);
+	fetch_columns(desc, (FetchedRows) {set, needs->selected, passed});
 }

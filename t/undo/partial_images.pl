@@ -65,6 +65,21 @@ is(outcome($readers[0], "SELECT views, a, b = $document FROM large WHERE id = 5"
 	'an overwritten document is kept, also by VACUUM FULL');
 $readers[0]->do('ROLLBACK');
 
+$readers[0]->do($snapshot);
+$pg->run('UPDATE large SET views = 8');
+for ([ q{b = 'x'}, 0, 10_000 ], [ 'b IS NULL', 0, 10_000 ], [ 'b IS NOT NULL', 10, 1_200_000 ])
+{
+	my ($filter, $count, $bytes) = @$_;
+	my $sql = "SELECT count(*) FROM large WHERE $filter";
+	is(outcome($readers[0], $sql), $count, "an old snapshot tests the unchanged document: $filter");
+	cmp_ok((plan_values(plan_of($readers[0], $sql), 'HBase Bytes'))[0], '<', $bytes, '... without a fetch of it');
+}
+$t->htool(join "\t", 'delete', $t->table('large'), '\x80\x00\x00\x02', ('-') x 3);
+is(outcome($readers[0], "SELECT id, views, a FROM large WHERE id = 2 AND $_"), '',
+	"a row that another program deletes after an UPDATE is gone, and not partly NULL: $_")
+	for 'true', 'a IS NULL', 'views < 8', 'views < 8 AND b IS NULL';
+$readers[0]->do('ROLLBACK');
+
 # ---- what an old snapshot costs ----
 
 create('many', "SELECT g, 0, 0, 'a' || g % 100, repeat('b', 3000) FROM generate_series(1, @{[CHANGED_ROWS]}) g");
