@@ -250,7 +250,7 @@ lock_all_changed_rows(Commit *commit)
 	int			n = 0;
 	ListCell   *lc;
 
-	/* A loan would let the loop below lock rows in key order, and so deadlock with a COMMIT that uses the shared order. */
+	/* With a loan the loop below would lock rows in key order, and could deadlock with another COMMIT. */
 	htable_rowlock_stop_borrowing();
 	rewind_to_first_batch(commit);
 	while (commit->pending != NULL && read_next_batch_of_changes(commit))

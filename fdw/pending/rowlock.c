@@ -379,7 +379,8 @@ htable_rowlock_acquire(HtableRowId row, int modes)
 void
 htable_rowlock_acquire_without_loan(HtableRowId row, int modes)
 {
-	bool		is_below_limit = count_rows_locked_by_xact() < max_row_locks_per_transaction(false) - allowance.borrowed;
+	bool		is_below_limit = count_rows_locked_by_xact() + allowance.borrowed <
+		max_row_locks_per_transaction(false);
 
 	attach_and_purge_lock_table();
 	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);

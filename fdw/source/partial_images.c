@@ -33,12 +33,12 @@ with_column(HtableColumnList list, rc_bytes family, rc_bytes qualifier)
 	return (HtableColumnList) {columns, list.n + !htable_column_list_has(list, family, qualifier)};
 }
 
-/* Returns columns of which every row has one.  An empty list stands for all columns. */
+/* Returns columns of which every row has one; an empty list stands for all.  Only a move guarantees the marker. */
 static HtableColumnList
 with_marker(HtableColumnList list, const HtableMapping *mapping)
 {
-	return list.n > 0 && mapping->has_marker ? with_column(list, mapping->marker_family, mapping->marker_qualifier) :
-		(HtableColumnList) {0};
+	return list.n > 0 && mapping->has_marker && mapping->options->local_definition != NULL ?
+		with_column(list, mapping->marker_family, mapping->marker_qualifier) : (HtableColumnList) {0};
 }
 
 /* Does the row settle all these columns?  One must have a value, which shows that the row has existed. */
@@ -118,7 +118,10 @@ typedef struct Completion
 	HtableColumnList wanted;
 } Completion;
 
-/* Copies the cells of the columns that the row lacks. */
+/*
+ * Copies the cells of the columns that the row lacks.  A newer row without cells was deleted by a writer that leaves no
+ * image.  Snapshots see such writes, so the row is gone.
+ */
 static void
 add_missing_cells(const Completion *completion, const rc_row *newer)
 {
@@ -134,6 +137,8 @@ add_missing_cells(const Completion *completion, const rc_row *newer)
 		cells[row->ncells + added.ncells] = *cell;
 		cells[row->ncells + added.ncells++].row = row->key;
 	}
+	if (newer->ncells == 0)
+		row->ncells = 0;
 	if (added.ncells == 0)
 		pfree(cells);
 	else
@@ -164,12 +169,8 @@ htable_complete_image(const HtableImageSet *set, HtablePartialRow *partial, cons
 	Completion	completion = {CurrentMemoryContext, &partial->row, wanted};
 
 	Assert(partial->image->is_partial && partial->row.ncells > 0);
-	if (!htable_visit_later_images(set, partial->image, add_cells_of_image, &completion))
-		return;
-	/* A writer that leaves no image has deleted the row, and snapshots see its writes. */
-	if (current->ncells == 0)
-		partial->row.ncells = 0;
-	add_missing_cells(&completion, current);
+	if (htable_visit_later_images(set, partial->image, add_cells_of_image, &completion))
+		add_missing_cells(&completion, current);
 }
 
 static bool

@@ -56,7 +56,8 @@ for my $level ('READ COMMITTED', 'REPEATABLE READ')
 	$rival->do("ROLLBACK; BEGIN ISOLATION LEVEL $level; SET LOCAL htable_fdw.shared_row_locks = 0;"
 		. ' UPDATE item SET token = 3 WHERE ' . first_rows(OWN_LIMIT + 1));
 	$small->do('UPDATE item SET token = token + 1 WHERE id = 2 * ' . (OWN_LIMIT + 1));
-	like(state_of($rival, 'COMMIT') . ' ' . $rival->errstr, $explains, "$level: an unlocked row's conflict is explained");
+	like(state_of($rival, 'COMMIT') . ' ' . $rival->errstr, $explains,
+		"$level: an unlocked row's conflict is explained");
 }
 
 for my $end ('COMMIT', 'ROLLBACK', 'SELECT pg_terminate_backend(pg_backend_pid())')
@@ -134,7 +135,8 @@ my @sizes = map {
 cmp_ok($sizes[-1] - $sizes[0], '<', 8e6, 'further large transactions reuse the shared memory') or diag "@sizes";
 $pg->run('CREATE UNIQUE INDEX ON item (code)');
 beside_application('DELETE FROM item WHERE id % 2 = 0');
-is($pg->value('SELECT count(*) FROM item WHERE id % 2 = 0'), 0, '... which leaves no row, although each has a unique value');
+is($pg->value('SELECT count(*) FROM item WHERE id % 2 = 0'), 0,
+	'... which leaves no row, although each has a unique value');
 
 $pg->run('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $pg->finish;

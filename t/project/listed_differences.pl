@@ -60,7 +60,7 @@ sub drafts { return join('', $_[0] =~ /^# (.*\n)/mg) =~ s/^kind:$/kind: text/mgr
 
 my ($passes, $fails) = (qr/\Apasses\n(?!.*^not ok)/ms, qr/\Afails\n.*^not ok/ms);
 
-is(verdict(entry('setting: a.b=0'), 'options', $_->[0]), "passes\n$_->[1]", "a setting applies only to its test: $_->[0]")
+is(verdict(entry('setting: a.b=0'), 'options', $_->[0]), "passes\n$_->[1]", "a setting is for one test: $_->[0]")
 	for [ 'one', ' -c a.b=0' ], [ 'two', '' ];
 
 subtest 'SQL tests' => sub {

@@ -26,7 +26,8 @@ $t->make_server($db, 'hbase', move_layout => 'packed', mvcc => 'on');
 sub create
 {
 	my ($name, $rows) = @_;
-	return $pg->run(qq{CREATE TABLE $name (id int PRIMARY KEY, views int, tag int, a text COLLATE "C", b text COLLATE "C");}
+	return $pg->run(
+		qq{CREATE TABLE $name (id int PRIMARY KEY, views int, tag int, a text COLLATE "C", b text COLLATE "C");}
 		. " ALTER TABLE $name ALTER a SET STORAGE EXTERNAL, ALTER b SET STORAGE EXTERNAL; INSERT INTO $name $rows");
 }
 
@@ -78,6 +79,25 @@ $t->htool(join "\t", 'delete', $t->table('large'), '\x80\x00\x00\x02', ('-') x 3
 is(outcome($readers[0], "SELECT id, views, a FROM large WHERE id = 2 AND $_"), '',
 	"a row that another program deletes after an UPDATE is gone, and not partly NULL: $_")
 	for 'true', 'a IS NULL', 'views < 8', 'views < 8 AND b IS NULL';
+$pg->run(q{INSERT INTO large VALUES (2, 9, 9, 'new')});
+is(outcome($readers[0], 'SELECT id, a FROM large WHERE id = 2'), '', '... also after a new INSERT');
+$readers[0]->do('ROLLBACK');
+
+# The rows get their marker only from a write of the packed cell.
+$pg->run(qq{SELECT htable_create_table('hbase', '@{[ $t->table('declared') ]}', '["d", "e"]')}, <<"SQL",
+CREATE FOREIGN TABLE declared (id int NOT NULL, n int, a text COLLATE "C", b text OPTIONS (column 'e:b'))
+SERVER hbase OPTIONS (table_name '@{[ $t->table('declared') ]}', family 'd', key 'id', encoding 'postgres',
+	exclusive 'on', write_mode 'transaction')
+SQL
+	'INSERT INTO declared (id, n) VALUES (1, 1), (2, 2)',
+	q{ALTER FOREIGN TABLE declared OPTIONS (row_marker 'd:_'),}
+		. q{ ADD v int OPTIONS (column 'd:_', element '1', position '1')},
+	q{ALTER FOREIGN TABLE declared OPTIONS (mvcc 'on')});
+$readers[0]->do("$snapshot FROM declared WHERE id = 2 FOR KEY SHARE");
+$pg->run(q{UPDATE declared SET a = 'x'}, 'UPDATE declared SET a = NULL', q{UPDATE declared SET b = 'x' WHERE id = 2});
+is(outcome($readers[0], 'SELECT id FROM declared WHERE a IS NULL AND n > 0'), '1; 2',
+	'a row without a marker is not gone');
+is(outcome($readers[0], 'SELECT id FROM declared WHERE b IS NULL'), '1; 2', 'nor is a locked row with a new family');
 $readers[0]->do('ROLLBACK');
 
 # ---- what an old snapshot costs ----
@@ -181,7 +201,8 @@ for (1 .. $queries)
 	$reader->do('SAVEPOINT s');
 
 	# A locked row is read beside the scan's stages.
-	$reader->do('ROLLBACK TO s') if chance(0.25) && state_of($reader, "SELECT FROM $table WHERE id = @{[ id() ]} FOR KEY SHARE");
+	$reader->do('ROLLBACK TO s')
+		if chance(0.25) && state_of($reader, "SELECT FROM $table WHERE id = @{[ id() ]} FOR KEY SHARE");
 	my $expected = rows_through_cursor($reader, $local, sub { });
 	push @wrong, $foreign if rows_through_cursor($reader, $foreign, sub { }) ne $expected;
 	$reader->do('ROLLBACK TO s; RELEASE s');

@@ -106,7 +106,8 @@ sub queries
 	my $loops = join '; ', map {"SET LOCAL enable_$_ = off"} qw(hashjoin mergejoin);
 	return (map({ [ $_, '' ] } 'TABLE @', 'SELECT count(*) FROM @', 'SELECT count(rare) FROM @', 'SELECT g, id FROM @',
 		'SELECT * FROM @ WHERE n = 3', 'SELECT id, rare FROM @ WHERE rare IS NOT NULL',
-		'SELECT id FROM @ WHERE rare > 9', q{SELECT * FROM @ WHERE note < '4'}, 'SELECT id, n FROM @ WHERE note IS NULL',
+		'SELECT id FROM @ WHERE rare > 9', q{SELECT * FROM @ WHERE note < '4'},
+		'SELECT id, n FROM @ WHERE note IS NULL',
 		q{SELECT id, rare FROM @ WHERE note > 'c' AND n < 5 ORDER BY g DESC, id DESC LIMIT 40},
 		"SELECT * FROM @ WHERE g = $g AND id = $id", "SELECT * FROM @ WHERE g IN (2, $g) AND id IN ($keys)",
 		"SELECT * FROM @ WHERE g = $g AND id IN ($keys) ORDER BY id DESC LIMIT 7",
