@@ -5,6 +5,8 @@
 \set tree `mktemp -d /tmp/htable_fdw.XXXXXX`
 \setenv TREE :tree
 \! cd "$PG_ABS_SRCDIR" && cp -R --parents examples/snapshot sql/fixtures/snapshots "$TREE" && chmod -R a+rX,u+w "$TREE"
+-- Files that have just been changed are not cached, and would be counted again.
+\! sleep 0.2
 \set example file:// :tree /examples/snapshot
 \set fixtures file:// :tree /sql/fixtures/snapshots
 CREATE SCHEMA snapshot;
