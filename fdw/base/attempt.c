@@ -5,6 +5,7 @@
 #include "base.h"
 
 #include "access/xact.h"
+#include "miscadmin.h"
 #include "utils/resowner.h"
 
 ErrorData *
@@ -12,6 +13,7 @@ htable_attempt(bool (*run) (void *), void *arg, bool in_subtransaction)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
+	uint32		holdoffs = InterruptHoldoffCount;
 	ErrorData  *volatile error = NULL;
 
 	if (in_subtransaction)
@@ -37,6 +39,7 @@ htable_attempt(bool (*run) (void *), void *arg, bool in_subtransaction)
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
 	CurrentResourceOwner = owner;
+	InterruptHoldoffCount = holdoffs;
 	return error;
 }
 
@@ -51,9 +54,8 @@ sqlstate_is_value_rejection(int sqlerrcode)
 		sqlerrcode == ERRCODE_RAISE_EXCEPTION;
 }
 
-/* Must this error end the query?  Cancels, conflicts and failures of the server are never caught. */
-static bool
-sqlstate_must_end_query(int sqlerrcode)
+bool
+htable_sqlstate_must_end_query(int sqlerrcode)
 {
 	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
 
@@ -96,7 +98,7 @@ htable_try_evaluate(void *(*run) (void *), void *arg, bool is_built_in, void *if
 		return call.result;
 	if (sqlstate_is_value_rejection(error->sqlerrcode))
 		return if_rejected;
-	if (is_built_in || sqlstate_must_end_query(error->sqlerrcode))
+	if (is_built_in || htable_sqlstate_must_end_query(error->sqlerrcode))
 		ReThrowError(error);
 	return NULL;
 }

@@ -1,6 +1,6 @@
 /*
  * collation.c
- *		Finds out whether a collation sorts strings by their bytes, which in UTF-8 is by code point.
+ *		Describes a collation, and finds out whether it sorts strings by their bytes, which in UTF-8 is by code point.
  *
  * PostgreSQL knows this for "C" and for its built-in collations.  The name C.UTF-8 proves nothing: before glibc
  * 2.35, distributions defined that locale by rules that misplace some characters.  For a locale without rules,
@@ -13,8 +13,10 @@
 
 #include "catalog/pg_collation.h"
 #include "catalog/pg_database.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 /* Returns the C library's locale of a database or collation, or NULL if it has another provider. */
@@ -75,4 +77,29 @@ htable_collation_is_bytewise(Oid collation)
 		libc_locale_name_from_catalog(COLLOID, collation, Anum_pg_collation_collprovider,
 									  Anum_pg_collation_collcollate);
 	return name != NULL && strncmp(name, "C.", 2) == 0 && locale_has_no_collation_rules(name);
+}
+
+void
+htable_describe_collation(StringInfo out, Oid collation)
+{
+	/* The columns of pg_collation and pg_database.  Each version of PostgreSQL lacks some. */
+	static const char *const columns[][2] = {
+		{"collprovider", "datlocprovider"}, {"collcollate", "datcollate"}, {"collctype", "datctype"},
+		{"colliculocale", "daticulocale"}, {"colllocale", "datlocale"}, {"collicurules", "daticurules"}
+	};
+	bool		is_default = collation == DEFAULT_COLLATION_OID;
+	int			cache = is_default ? DATABASEOID : COLLOID;
+	HeapTuple	tuple = SearchSysCache1(cache, ObjectIdGetDatum(is_default ? MyDatabaseId : collation));
+
+	appendStringInfo(out, " %s %d", GetDatabaseEncodingName(), get_collation_isdeterministic(collation));
+	for (int i = 0; i < lengthof(columns); i++)
+	{
+		AttrNumber	attnum = get_attnum(is_default ? DatabaseRelationId : CollationRelationId, columns[i][is_default]);
+		bool		is_null = true;
+		Datum		value = attnum != InvalidAttrNumber ? SysCacheGetAttr(cache, tuple, attnum, &is_null) : (Datum) 0;
+
+		if (!is_null)
+			appendStringInfo(out, " %s", i == 0 ? psprintf("%c", DatumGetChar(value)) : TextDatumGetCString(value));
+	}
+	ReleaseSysCache(tuple);
 }

@@ -310,6 +310,9 @@ extern void htable_codec_check_memory(rc_status status);
 /* Does `test` return true for the type, or for any type nested in it? */
 extern bool htable_contains_type(Oid typid, bool (*test) (Oid typid));
 
+/* Does an array, composite type or range contain a domain, or a range with a user's operator class? */
+extern bool htable_input_runs_user_code(Oid typid);
+
 /* Does the type's text form depend on lc_monetary, search_path or the catalogs? */
 extern bool htable_is_session_type(Oid typid);
 

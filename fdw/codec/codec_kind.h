@@ -185,9 +185,6 @@ extern void htable_postgres_refuse_key_value(const char *shown, const char *hint
 
 /* ---- nested_types.c ---- */
 
-/* Does an array, composite type or range contain a domain, or a range with a user's operator class? */
-extern bool htable_input_runs_user_code(Oid typid);
-
 /* Works as the type's input function, but checks no domain. */
 extern Datum htable_input_without_domains(char *string, Oid typid, int32 typmod);
 

@@ -76,9 +76,12 @@ htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *tabl
 	return set;
 }
 
-/* Does the change give a value to one indexed column, and NULL to none? */
+/*
+ * Does the change write one of the index's columns, and NULL to no plain one?  In a computed index, a new row may also
+ * have a value without any of them.
+ */
 static bool
-may_complete_value(const HtableIndex *index, const rc_netrow *net)
+may_complete_value(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key, const rc_netrow *net)
 {
 	bool		has_value = false;
 	ListCell   *lc;
@@ -89,11 +92,12 @@ may_complete_value(const HtableIndex *index, const rc_netrow *net)
 		const rc_net_cell *cell = rc_net_find_cell(net, column->family, column->qualifier);
 		rc_bytes	value = cell != NULL ? cell->value : (rc_bytes) {0};
 
-		if (cell != NULL && htable_take_value_of_column(column, &value) && value.data == NULL)
+		if (cell != NULL && foreach_current_index(lc) < index->nplain &&
+			htable_take_value_of_column(column, &value) && value.data == NULL)
 			return false;
 		has_value |= cell != NULL;
 	}
-	return has_value;
+	return has_value || (index->computed != NULL && !htable_entry_of_row(set, index, key, NULL, net, false).has_null);
 }
 
 static void
@@ -105,7 +109,7 @@ note_change_in_index(HtableIndexSet *set, HtableMaintainedIndex *in, CommandId c
 	bool		is_known = htable_entry_after_change(set, in->index, key, net, &new);
 	bool		replaces_row = rc_netrow_has_any_family(&net->emptied);
 
-	if (!is_known && in->index->definition->is_unique && may_complete_value(in->index, net))
+	if (!is_known && in->index->definition->is_unique && may_complete_value(set, in->index, key, net))
 		htable_refuse_bypass_of_indexes(set->table->relid,
 										psprintf("The upsert names only some columns of unique index \"%s\".",
 												 in->index->name), "Name all of them, or use ON CONFLICT DO UPDATE.");

@@ -485,6 +485,41 @@ store_unbuilt_index(Oid relid, HtableIndexDefinition *index, bool is_new, bool c
 		commit_and_wait(relid, AccessShareLock);
 }
 
+/* Does the predicate test a column that the entries lack? */
+static bool
+tests_other_column(Oid relid, const HtableIndexDefinition *index)
+{
+	const HtableMapping *table = htable_mapping_make(relid);
+	bool		found = false;
+
+	for (int i = 0; i < table->natts; i++)
+		found |= table->columns[i] != NULL && !htable_list_has_name(index->columns, table->columns[i]->name) &&
+			htable_index_uses_column(&(HtableIndexDefinition) {.predicate = index->predicate}, table->columns[i]->name);
+	return found;
+}
+
+static void
+report_unserved_searches(Oid relid, const HtableIndexDefinition *index)
+{
+	bool		may_scan;
+
+	if (index->expressions != NIL)
+		ereport(WARNING,
+				(errmsg("index \"%s\" enforces uniqueness, but serves no search by its expressions", index->name),
+				 errdetail("Such searches may scan foreign table \"%s\".", get_rel_name(relid)),
+				 errhint("Index a stored generated column, and search that.")));
+	if (index->predicate == NULL || index->is_unique)
+		return;
+	may_scan = index->leading == NIL && tests_other_column(relid, index);
+	ereport(may_scan ? WARNING : NOTICE,
+			(errmsg("index \"%s\" gets entries for all rows, in spite of its WHERE clause", index->name),
+			 may_scan ? errdetail("Searches that rely on that clause may scan foreign table \"%s\".",
+								  get_rel_name(relid)) : 0,
+			 may_scan ? errhint("A clause with =, IN, or IS NULL on a column of fixed width narrows them.") : 0,
+			 index->leading != NIL ? errdetail("It serves only searches that fix column \"%s\", as that clause does.",
+											   (char *) linitial(index->leading)) : 0));
+}
+
 void
 htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 {
@@ -495,8 +530,8 @@ htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 		store_unbuilt_index(relid, index, old == NULL, concurrently);
 		return;
 	}
-	if (index->predicate != NULL && !index->is_unique && old == NULL)
-		ereport(NOTICE, (errmsg("index \"%s\" gets entries for all rows, in spite of its WHERE clause", index->name)));
+	if (old == NULL)
+		report_unserved_searches(relid, index);
 	pgstat_progress_start_command(PROGRESS_COMMAND_CREATE_INDEX, relid);
 	pgstat_progress_update_param(PROGRESS_CREATEIDX_COMMAND, old != NULL ?
 								 (concurrently ? PROGRESS_CREATEIDX_COMMAND_REINDEX_CONCURRENTLY :

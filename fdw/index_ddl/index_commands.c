@@ -246,15 +246,16 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 		check_may_build(command, relid);
 	foreach(lc, indexes)
 	{
-		htable_notice_unshown_index(htable_parent_over_table(relid), lfirst(lc));
-		htable_index_build(relid, lfirst(lc), command->concurrently);
-	}
-}
+		HtableIndexDefinition *index = lfirst(lc);
+		const char *obstacle = htable_index_is_computed(index) ? htable_try_to_fold_index(relid, index) : NULL;
 
-static void
-describe_unbuilt_index(void *name)
-{
-	errcontext("checking the definition of index \"%s\"", (char *) name);
+		if (obstacle != NULL)
+			ereport(WARNING,
+					(errmsg("index \"%s\" keeps the expressions with which it was last built", index->name),
+					 errdetail_internal("%s", obstacle)));
+		htable_notice_unshown_index(htable_parent_over_table(relid), index);
+		htable_index_build(relid, index, command->concurrently);
+	}
 }
 
 /*
@@ -271,18 +272,37 @@ check_unbuilt_indexes_of_column(Oid relid, const char *column)
 	foreach(lc, htable_load_index_definitions(relid))
 	{
 		const HtableIndexDefinition *index = lfirst(lc);
-		ErrorContextCallback context = {error_context_stack, describe_unbuilt_index, (void *) index->name};
+		ErrorContextCallback context = {error_context_stack, htable_index_error_context, (void *) index->name};
 		RawStmt    *parsed;
+		int			level;
 
 		if (index->unbuilt == NULL || !htable_index_uses_column(index, column))
 			continue;
+		level = htable_use_index_literals();
 		parsed = linitial(raw_parser(htable_index_definition_sql("t", index), RAW_PARSE_DEFAULT));
 		error_context_stack = &context;
 		EventTriggerInhibitCommandCollection();
 		(void) htable_validate_unbuilt_index(relid, castNode(IndexStmt, parsed->stmt));
 		EventTriggerUndoInhibitCommandCollection();
 		error_context_stack = context.previous;
+		AtEOXact_GUC(false, level);
 	}
+}
+
+/* As for a local index, any ALTER COLUMN TYPE of an input analyzes the expressions again, and needs a new build. */
+static bool
+fold_again_if_retyped(Oid relid, HtableIndexDefinition *index, const List *columns)
+{
+	ErrorContextCallback context = {error_context_stack, htable_index_error_context, index->name};
+	bool		is_retyped = false;
+
+	for (int i = 0; i < list_length(columns); i++)
+		is_retyped |= htable_list_has_name(index->inputs, list_nth(columns, i));
+	error_context_stack = &context;
+	if (is_retyped)
+		htable_fold_index(relid, index);
+	error_context_stack = context.previous;
+	return is_retyped;
 }
 
 void
@@ -309,7 +329,8 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 			check_unbuilt_indexes_of_column(relid, lfirst(lc));
 		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
 		{
-			if (htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL}) == NULL)
+			if (fold_again_if_retyped(relid, lfirst(lc), columns) ||
+				htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL}) == NULL)
 				rebuild_indexes(&(HtableIndexCommand) {.tag = "ALTER TABLE"}, relid, list_make1(lfirst(lc)));
 		}
 	}
@@ -319,12 +340,14 @@ static void
 alter_definition(const IndexAction *action, HtableIndexDefinition *index)
 {
 	if (action->kind == MAKE_CONSTRAINT &&
-		(index->is_constraint || index->is_invalid || !index->is_unique || index->predicate || index->modifiers))
+		(index->is_constraint || index->is_invalid || !index->is_unique || index->predicate || index->modifiers ||
+		 index->elements))
 		ereport(ERROR,
 				(errcode(index->is_constraint || index->is_invalid ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE :
 						 ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("cannot create a unique constraint using index \"%s\"", index->name),
-				 errdetail("It must be valid and unique, and have no constraint, predicate or sort options.")));
+				 errdetail("It must be valid and unique, and have no constraint, %spredicate or sort options.",
+						   index->expressions != NIL ? "expression, " : "")));
 	if (action->kind == RENAME && !action->names_constraint)
 		check_may_create_in_schema(action->relid);
 	index->is_constraint |= action->kind == MAKE_CONSTRAINT;

@@ -14,6 +14,21 @@
 #include "fdw/index/maintain.h"
 #include "fdw/migrate/migrate.h"
 
+/* ---- index_folding.c ---- */
+
+/* Returns SQL that means the same in any session. */
+extern char *htable_deparse_index_expression(Oid relid, Node *expression);
+
+/* Returns HtableIndexDefinition.leading for a non-unique index with this analyzed predicate and these columns. */
+extern List *htable_leading_columns(Oid relid, Node *predicate, const List *columns);
+
+/*
+ * Derive the folded members of a computed index from the written ones.  If that fails, the second function leaves them
+ * unchanged, and returns the reason.
+ */
+extern void htable_fold_index(Oid relid, HtableIndexDefinition *index);
+extern const char *htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index);
+
 /* ---- index_sql.c: between statements and definitions ---- */
 
 /* Returns why HBase cannot have this analyzed index of a local or foreign table, or NULL.  May set *hint. */
@@ -83,6 +98,9 @@ extern bool htable_index_table_is_used(const char *name, Oid dropped_from);
 extern void htable_drop_unused_index_tables(void);
 
 /* ---- index_unbuilt.c ---- */
+
+/* Has the analyzed expression, which may be NULL, neither a system column nor the whole row? */
+extern bool htable_uses_only_user_columns(Node *expression);
 
 /* Could an analyzed statement that HBase cannot build be kept as a definition? */
 extern bool htable_index_can_be_unbuilt(const IndexStmt *stmt);

@@ -8,7 +8,6 @@
 
 #include "access/amapi.h"
 #include "access/reloptions.h"
-#include "access/sysattr.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_namespace.h"
@@ -20,7 +19,6 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_target.h"
-#include "parser/parser.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
 #include "utils/ruleutils.h"
@@ -50,38 +48,72 @@ has_default_equality(const IndexStmt *stmt, const IndexElem *element, Oid type)
 							get_opclass_input_type(class) == get_opclass_input_type(usual)));
 }
 
+static char *
+element_sql(Oid relid, const IndexElem *element)
+{
+	return element->name != NULL ? pstrdup(quote_identifier(element->name)) :
+		psprintf("(%s)", htable_deparse_index_expression(relid, element->expr));
+}
+
 static const char *
 why_element_is_unsupported(Oid relid, const IndexStmt *stmt, const IndexElem *element)
 {
-	Oid			type;
-	int32		typmod;
-	Oid			collation;
+	const char *name = element->name != NULL ? element->name : htable_deparse_index_expression(relid, element->expr);
+	Oid			type = exprType(element->expr);
+	int32		typmod = exprTypmod(element->expr);
+	Oid			collation = exprCollation(element->expr);
 
-	get_atttypetypmodcoll(relid, attnum_of_element(relid, element), &type, &typmod, &collation);
+	if (element->name != NULL)
+		get_atttypetypmodcoll(relid, attnum_of_element(relid, element), &type, &typmod, &collation);
 	if (element->collation != NIL && !OidIsValid(collation))
 		ereport(ERROR, (errcode(ERRCODE_DATATYPE_MISMATCH),
 						errmsg("collations are not supported by type %s", format_type_be(type))));
 	if (!has_default_equality(stmt, element, type) ||
 		(element->collation != NIL && !get_collation_isdeterministic(get_collation_oid(element->collation, false))))
-		return psprintf("The operator class or collation of column \"%s\" has another equality.", element->name);
-	return htable_why_type_cannot_be_indexed(element->name, type, typmod, collation);
+		return psprintf("The operator class or collation of column \"%s\" has another equality.", name);
+	return htable_why_type_cannot_be_indexed(name, type, typmod, collation);
 }
 
-/* Does the predicate only omit rows with a NULL in an indexed column, which never conflict? */
+/* A predicate does not matter if it only omits rows with a NULL in an indexed column, which never conflict. */
 static bool
-only_omits_nulls(Node *predicate, const Bitmapset *indexed)
+must_be_computed(Oid relid, const IndexStmt *stmt)
 {
+	Bitmapset  *indexed = NULL;
+	bool		matters = false;
 	ListCell   *lc;
 
-	foreach(lc, make_ands_implicit((Expr *) predicate))
+	foreach(lc, stmt->indexParams)
+		indexed = bms_add_member(indexed, Max(attnum_of_element(relid, lfirst(lc)), InvalidAttrNumber));
+	foreach(lc, make_ands_implicit((Expr *) stmt->whereClause))
 	{
 		const NullTest *test = lfirst(lc);
 
-		if (!IsA(test, NullTest) || test->nulltesttype != IS_NOT_NULL || !IsA(test->arg, Var) ||
-			!bms_is_member(((Var *) test->arg)->varattno, indexed))
-			return false;
+		matters |= !IsA(test, NullTest) || test->nulltesttype != IS_NOT_NULL || !IsA(test->arg, Var) ||
+			!bms_is_member(((Var *) test->arg)->varattno, indexed);
 	}
-	return true;
+	return stmt->unique && (matters || bms_is_member(InvalidAttrNumber, indexed));
+}
+
+/* Returns a definition with only the columns, the elements and the predicate, as written. */
+static HtableIndexDefinition
+written_definition(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
+{
+	HtableIndexDefinition index = {
+		.predicate = stmt->whereClause != NULL ? htable_deparse_index_expression(relid, stmt->whereClause) : NULL
+	};
+	bool		is_computed = must_be_computed(relid, stmt);
+	ListCell   *lc;
+
+	foreach(lc, stmt->indexParams)
+	{
+		const IndexElem *element = lfirst(lc);
+
+		if (is_unbuilt || element->name != NULL)
+			index.columns = lappend(index.columns, is_unbuilt ? element_sql(relid, element) : element->name);
+		if (is_computed)
+			index.elements = lappend(index.elements, element_sql(relid, element));
+	}
+	return index;
 }
 
 /* Has the hash index a clause that only B-trees can have? */
@@ -98,8 +130,7 @@ const char *
 htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **hint)
 {
 	Oid			method = get_index_am_oid(stmt->accessMethod, false);
-	Bitmapset  *indexed = NULL;
-	Bitmapset  *tested = NULL;
+	HtableIndexDefinition written;
 	const char *obstacle;
 	ListCell   *lc;
 
@@ -109,20 +140,23 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 	*hint = "Index a stored generated column instead.";
 	foreach(lc, list_concat_copy(stmt->indexParams, stmt->indexIncludingParams))
 	{
-		if (attnum_of_element(relid, lfirst(lc)) <= 0)
+		Node	   *expression = lfirst_node(IndexElem, lc)->expr;
+		bool		may_compute = stmt->unique && foreach_current_index(lc) < list_length(stmt->indexParams);
+
+		if (expression != NULL ? !may_compute || !htable_uses_only_user_columns(expression) :
+			attnum_of_element(relid, lfirst(lc)) <= 0)
 			return "It has an expression or a system column.";
 	}
 	foreach(lc, stmt->indexParams)
 	{
 		if ((obstacle = why_element_is_unsupported(relid, stmt, lfirst(lc))) != NULL)
 			return obstacle;
-		indexed = bms_add_member(indexed, attnum_of_element(relid, lfirst(lc)));
 	}
-	pull_varattnos(stmt->whereClause, 1, &tested);
-	if (tested != NULL && bms_next_member(tested, -1) + FirstLowInvalidHeapAttributeNumber <= 0)
+	if (!htable_uses_only_user_columns(stmt->whereClause))
 		return "Its WHERE clause has a system column or the whole row.";
-	if (stmt->unique && !only_omits_nulls(stmt->whereClause, indexed))
-		return "It is unique, and its WHERE clause tests more than that its columns are not null.";
+	written = written_definition(relid, stmt, false);
+	if (written.elements != NIL && (obstacle = htable_try_to_fold_index(relid, &written)) != NULL)
+		return obstacle;
 	*hint = "Leave that clause out.";
 	if (stmt->unique && (stmt->deferrable || stmt->nulls_not_distinct))
 		return psprintf("It is unique, and has %s.", stmt->deferrable ? "DEFERRABLE" : "NULLS NOT DISTINCT");
@@ -181,27 +215,11 @@ storage_parameters(const IndexStmt *stmt)
 	return parameters_sql(stmt->options);
 }
 
-/* Returns SQL that means the same in any session. */
-static char *
-deparse_predicate(Oid relid, Node *predicate)
-{
-	static const char *const settings[][2] = {
-		{"search_path", "pg_catalog"}, {"datestyle", "ISO"}, {"intervalstyle", "postgres"}, {"extra_float_digits", "3"}
-	};
-	int			level = NewGUCNestLevel();
-	char	   *text;
-
-	for (int i = 0; i < lengthof(settings); i++)
-		set_config_option(settings[i][0], settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
-	text = deparse_expression(predicate, deparse_context_for(get_rel_name(relid), relid), false, false);
-	AtEOXact_GUC(false, level);
-	return text;
-}
-
 HtableIndexDefinition *
 htable_index_definition_of(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 {
 	HtableIndexDefinition *index = palloc_object(HtableIndexDefinition);
+	HtableIndexDefinition written = written_definition(relid, stmt, is_unbuilt);
 	bool		has_modifiers = false;
 	ListCell   *lc;
 
@@ -213,21 +231,20 @@ htable_index_definition_of(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 	*index = (HtableIndexDefinition) {
 		stmt->idxname,.is_unique = stmt->unique,.is_constraint = stmt->isconstraint,.tablespace = stmt->tableSpace,
 		.is_hash = strcmp(stmt->accessMethod, "hash") == 0,.storage = storage_parameters(stmt),
-		.predicate = stmt->whereClause != NULL ? deparse_predicate(relid, stmt->whereClause) : NULL
+		.columns = written.columns,.elements = written.elements,.predicate = written.predicate
 	};
 	if (is_unbuilt)
 	{
 		index->unbuilt = stmt->accessMethod;
 		index->id = psprintf("%0*d", HTABLE_INDEX_ID_DIGITS, 0);
 	}
+	else if (index->elements != NIL)
+		htable_fold_index(relid, index);
+	else if (!stmt->unique && stmt->whereClause != NULL)
+		index->leading = htable_leading_columns(relid, stmt->whereClause, index->columns);
 	foreach(lc, stmt->indexParams)
 	{
-		const IndexElem *element = lfirst(lc);
-
-		index->columns = lappend(index->columns, !is_unbuilt ? element->name : element->name != NULL ?
-								 pstrdup(quote_identifier(element->name)) :
-								 psprintf("(%s)", deparse_predicate(relid, element->expr)));
-		index->modifiers = lappend(index->modifiers, modifiers_of_element(relid, stmt, element));
+		index->modifiers = lappend(index->modifiers, modifiers_of_element(relid, stmt, lfirst(lc)));
 		has_modifiers |= *(char *) llast(index->modifiers) != '\0';
 	}
 	if (!has_modifiers)
@@ -247,15 +264,23 @@ append_columns(StringInfo sql, const char *keyword, const List *names, const Lis
 						 i + 1 == list_length(names) ? ")" : "");
 }
 
+/* Returns NIL if the index has only the names of columns. */
+static List *
+sql_of_elements(const HtableIndexDefinition *index)
+{
+	return index->unbuilt != NULL ? index->columns : index->elements;
+}
+
 char *
 htable_index_definition_sql(const char *qualified_table, const HtableIndexDefinition *index)
 {
+	const List *elements = sql_of_elements(index);
 	StringInfo	sql = makeStringInfo();
 
 	appendStringInfo(sql, "CREATE %sINDEX %s ON %s USING %s", index->is_unique ? "UNIQUE " : "",
 					 quote_identifier(index->name), qualified_table,
 					 index->unbuilt != NULL ? quote_identifier(index->unbuilt) : index->is_hash ? "hash" : "btree");
-	append_columns(sql, " (", index->columns, index->modifiers, index->unbuilt != NULL);
+	append_columns(sql, " (", elements != NIL ? elements : index->columns, index->modifiers, elements != NIL);
 	append_columns(sql, " INCLUDE (", index->included, NIL, false);
 	if (index->storage != NULL)
 		appendStringInfo(sql, " WITH (%s)", index->storage);
@@ -330,9 +355,7 @@ names_of_expressions(const List *expressions)
 
 	foreach(lc, expressions)
 	{
-		const RawStmt *parsed = linitial(raw_parser(lfirst(lc), RAW_PARSE_PLPGSQL_EXPR));
-		char	   *first = FigureIndexColname(linitial_node(ResTarget,
-															 castNode(SelectStmt, parsed->stmt)->targetList)->val);
+		char	   *first = FigureIndexColname(htable_parse_index_expression(lfirst(lc)));
 		char	   *name = first = first != NULL ? first : "expr";
 
 		for (int i = 1; htable_list_has_name(names, name); i++)
@@ -345,11 +368,11 @@ names_of_expressions(const List *expressions)
 char *
 htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const char *label)
 {
+	const List *names = names_of_expressions(sql_of_elements(index));
 	StringInfo	columns = makeStringInfo();
 	ListCell   *lc;
 
-	foreach(lc, list_concat_copy(index->unbuilt != NULL ? names_of_expressions(index->columns) : index->columns,
-								 index->included))
+	foreach(lc, list_concat_copy(names != NIL ? names : index->columns, index->included))
 		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", (char *) lfirst(lc));
 	for (int i = 0;; i++)
 	{

@@ -25,15 +25,23 @@
 
 /* References to the whole row would not follow a rename of the table, and system columns are never indexed. */
 bool
-htable_index_can_be_unbuilt(const IndexStmt *stmt)
+htable_uses_only_user_columns(Node *expression)
 {
 	Bitmapset  *used = NULL;
+
+	pull_varattnos(expression, 1, &used);
+	return used == NULL || bms_next_member(used, -1) + FirstLowInvalidHeapAttributeNumber > 0;
+}
+
+bool
+htable_index_can_be_unbuilt(const IndexStmt *stmt)
+{
+	bool		can = !stmt->unique && htable_uses_only_user_columns(stmt->whereClause);
 	ListCell   *lc;
 
-	pull_varattnos(stmt->whereClause, 1, &used);
 	foreach(lc, stmt->indexParams)
-		pull_varattnos(lfirst_node(IndexElem, lc)->expr, 1, &used);
-	return !stmt->unique && (used == NULL || bms_next_member(used, -1) + FirstLowInvalidHeapAttributeNumber > 0);
+		can &= htable_uses_only_user_columns(lfirst_node(IndexElem, lc)->expr);
+	return can;
 }
 
 char *

@@ -272,6 +272,8 @@ check_dependent_column(TypeChange *change, const DependentColumn *dependent)
 		return;
 	column = get_attname(dependent->relid, dependent->attnum, false);
 	change->dependent = dependent;
+	if (change->label != NULL && htable_is_hbase_foreign_table(dependent->relid))
+		htable_refuse_rename_of_indexed_label(dependent->relid, column, change->label);
 	if (htable_is_hbase_foreign_table(dependent->relid) && !htable_table_was_moved_to_hbase(dependent->relid))
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" may have values that no longer fit type %s",

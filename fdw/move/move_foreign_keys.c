@@ -154,7 +154,12 @@ can_search_by(const HtableMapping *table, const List *columns)
 	ListCell   *lc;
 
 	foreach(lc, table->own_indexes)
-		is_found |= list_member(columns, makeString(linitial(((HtableIndexDefinition *) lfirst(lc))->columns)));
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+		List	   *plain = list_concat_copy(index->leading, index->columns);
+
+		is_found |= plain != NIL && list_member(columns, makeString(linitial(plain)));
+	}
 	return is_found;
 }
 

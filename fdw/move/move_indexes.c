@@ -178,9 +178,12 @@ analyze_definition(const HtableTableMove *move, const HtableIndexDefinition *ind
 {
 	const char *sql = htable_index_definition_sql(move->qualified, index);
 	int			level = htable_move_use_search_path(move);
-	const RawStmt *first = linitial(raw_parser(sql, RAW_PARSE_DEFAULT));
-	IndexStmt  *stmt = transformIndexStmt(move->relid, castNode(IndexStmt, first->stmt), sql);
+	const RawStmt *first;
+	IndexStmt  *stmt;
 
+	(void) htable_use_index_literals();
+	first = linitial(raw_parser(sql, RAW_PARSE_DEFAULT));
+	stmt = transformIndexStmt(move->relid, castNode(IndexStmt, first->stmt), sql);
 	AtEOXact_GUC(false, level);
 	stmt->isconstraint = index->is_constraint && index->is_unique && stmt->whereClause == NULL;
 	stmt->idxcomment = index->comment;

@@ -4,6 +4,7 @@
  *
  * The value is {"format": 1, "indexes": [...]}, with an object for each index.  Empty and false members are left out.
  * Format 2 adds the member "unbuilt", and is written only if an index has it.  So release 1.8 refuses just such tables.
+ * In the same way, format 3 adds "leading" and the members of computed indexes, which release 1.10 refuses.
  */
 #include "option_table.h"
 
@@ -37,6 +38,12 @@ static const struct
 	MEMBER("clustered", jbvBool, is_clustered),
 	MEMBER("replica_identity", jbvBool, is_replica_identity),
 	MEMBER("unbuilt", jbvString, unbuilt),
+	MEMBER("leading", jbvBinary, leading),
+	MEMBER("elements", jbvBinary, elements),
+	MEMBER("condition", jbvString, condition),
+	MEMBER("expressions", jbvBinary, expressions),
+	MEMBER("inputs", jbvBinary, inputs),
+	MEMBER("collated", jbvBool, is_collated),
 };
 
 static void
@@ -83,6 +90,17 @@ htable_is_index_id(const char *text)
 	return strlen(text) == HTABLE_INDEX_ID_DIGITS && strspn(text, "0123456789abcdef") == HTABLE_INDEX_ID_DIGITS;
 }
 
+static bool
+has_consistent_elements(const HtableIndexDefinition *index)
+{
+	int			nexpressions = 0;
+
+	for (int i = 0; i < list_length(index->elements); i++)
+		nexpressions += htable_element_is_expression(list_nth(index->elements, i));
+	return index->elements != NIL && nexpressions == list_length(index->expressions) &&
+		list_length(index->elements) - nexpressions == list_length(index->columns);
+}
+
 static HtableIndexDefinition *
 read_definition(const JsonbValue *object)
 {
@@ -105,9 +123,16 @@ read_definition(const JsonbValue *object)
 	}
 	require(index->name != NULL && index->name[0] != '\0' && strlen(index->name) < NAMEDATALEN, "name");
 	require(index->id != NULL && htable_is_index_id(index->id), "id");
-	require(index->columns != NIL, "columns");
+	require((index->columns != NIL || index->inputs != NIL) &&
+			list_length(index->leading) + list_length(index->columns) + list_length(index->inputs) <= INDEX_MAX_KEYS,
+			"columns");
 	require(index->unbuilt == NULL || !index->is_unique, "unbuilt");
-	require(index->modifiers == NIL || list_length(index->modifiers) == list_length(index->columns), "modifiers");
+	require(index->leading == NIL || !index->is_unique, "leading");
+	require(htable_index_is_computed(index) ? index->is_unique && has_consistent_elements(index) :
+			index->elements == NIL && index->expressions == NIL && index->inputs == NIL, "elements");
+	require(index->modifiers == NIL ||
+			list_length(index->modifiers) == list_length(index->columns) + list_length(index->expressions),
+			"modifiers");
 	return index;
 }
 
@@ -125,7 +150,7 @@ htable_index_definitions_read(const char *value)
 	member = find_member(&json->root, "format", jbvNumeric);
 	require(member != NULL, "format");
 	format = numeric_normalize(member->val.numeric);
-	require(strcmp(format, "1") == 0 || strcmp(format, "2") == 0, "format");
+	require(strcmp(format, "1") == 0 || strcmp(format, "2") == 0 || strcmp(format, "3") == 0, "format");
 	member = find_member(&json->root, "indexes", jbvBinary);
 	require(member != NULL && JsonContainerSize(member->val.binary.data) > 0, "indexes");
 	for (uint32 i = 0; i < JsonContainerSize(member->val.binary.data); i++)
@@ -172,15 +197,17 @@ char *
 htable_index_definitions_write(const List *definitions)
 {
 	StringInfo	out = makeStringInfo();
+	int			format = 1;
 
-	appendStringInfo(out, "{\"format\": %d, \"indexes\": [",
-					 list_length(htable_built_indexes(definitions)) < list_length(definitions) ? 2 : 1);
 	for (int i = 0; i < list_length(definitions); i++)
 	{
+		const HtableIndexDefinition *index = list_nth(definitions, i);
+
 		appendStringInfoString(out, i == 0 ? "" : ", ");
-		write_definition(out, list_nth(definitions, i));
+		write_definition(out, index);
+		format = Max(format, htable_index_is_computed(index) || index->leading != NIL ? 3 : index->unbuilt ? 2 : 1);
 	}
-	return definitions != NIL ? psprintf("%s]}", out->data) : NULL;
+	return definitions != NIL ? psprintf("{\"format\": %d, \"indexes\": [%s]}", format, out->data) : NULL;
 }
 
 List *

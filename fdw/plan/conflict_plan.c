@@ -4,14 +4,17 @@
  *
  * PostgreSQL looks for a unique index on the conflict target, and foreign tables have none (42P10).  If the target's
  * columns are a row key that is unique (unique_key.c), the target is removed from the statement, so that PostgreSQL
- * looks for no index.  So is a target that matches a unique index in HBase, whose name then travels to the executor as
- * a junk entry of the target list of EXCLUDED: that list reaches routed partitions, too.
+ * looks for no index.  So is a target that matches unique indexes in HBase, whose names then travel to the executor as
+ * junk entries of the target list of EXCLUDED: that list reaches routed partitions, too.
  */
 #include "plan.h"
+#include "fdw/source/index.h"
 
 #include "access/table.h"
 #include "catalog/partition.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
 #include "parser/parsetree.h"
 #include "storage/lmgr.h"
@@ -19,9 +22,9 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
-/* Returns the column names in ON CONFLICT (…), or NIL if the target has anything but plain columns. */
+/* Returns the column names and the expressions in ON CONFLICT (…), or NIL if one asks for another equality. */
 static List *
-conflict_target_column_names(const OnConflictExpr *conflict, Oid relid)
+conflict_target_elements(const OnConflictExpr *conflict, Oid relid)
 {
 	List	   *names = NIL;
 	ListCell   *lc;
@@ -31,10 +34,11 @@ conflict_target_column_names(const OnConflictExpr *conflict, Oid relid)
 		const InferenceElem *element = lfirst_node(InferenceElem, lc);
 		const Var  *column = (const Var *) element->expr;
 
-		if (!IsA(column, Var) || column->varattno <= 0 || OidIsValid(element->inferopclass) ||
-			(OidIsValid(element->infercollid) && element->infercollid != column->varcollid))
+		if (OidIsValid(element->inferopclass) ||
+			(OidIsValid(element->infercollid) && element->infercollid != exprCollation(element->expr)))
 			return NIL;
-		names = lappend(names, makeString(get_attname(relid, column->varattno, false)));
+		names = lappend(names, IsA(column, Var) && column->varattno > 0 ?
+						(Node *) makeString(get_attname(relid, column->varattno, false)) : element->expr);
 	}
 	return names;
 }
@@ -66,35 +70,81 @@ own_indexes_of(const HtableUniqueKey *key)
 	return OidIsValid(key->only_table) ? htable_mapping_make(key->only_table)->own_indexes : NIL;
 }
 
-/* Returns the name of a unique index on exactly these columns, or NULL. */
-static char *
-find_unique_index(const HtableUniqueKey *key, List *names)
+/* A conflict target, whose Vars are columns of `relid`. */
+typedef struct ConflictTarget
 {
+	Oid			relid;
+	List	   *elements;
+	Node	   *where;
+} ConflictTarget;
+
+/* Compares as infer_arbiter_indexes does, with the index's folded expressions or with those that were written. */
+static bool
+matches_index(const ConflictTarget *target, Oid table, const HtableIndexDefinition *index, bool as_written)
+{
+	List	   *inputs = list_copy(index->inputs);
+	List	   *elements = NIL;
+	List	   *wanted = NIL;
+	Node	   *condition;
+	ListCell   *lc;
+
+	foreach(lc, index->columns)
+		elements = lappend(elements, makeString(lfirst(lc)));
+	if (list_difference(elements, target->elements) != NIL)
+		return false;
+	foreach(lc, as_written ? index->elements : index->expressions)
+	{
+		if (!as_written)
+			elements = lappend(elements, htable_analyze_folded_expression(table, lfirst(lc), inputs));
+		else if (htable_element_is_expression(lfirst(lc)))
+			elements = lappend(elements, htable_analyze_written_expression(table, lfirst(lc), &inputs));
+	}
+	foreach(lc, target->elements)
+		wanted = lappend(wanted, IsA(lfirst(lc), String) ? lfirst(lc) :
+						 htable_replace_columns_by_inputs(lfirst(lc), target->relid, &inputs));
+	if (list_difference(elements, wanted) != NIL || list_difference(wanted, elements) != NIL)
+		return false;
+	if (!htable_index_is_computed(index) || index->predicate == NULL)
+		return true;
+	condition = as_written ? htable_analyze_written_expression(table, index->predicate, &inputs) :
+		htable_analyze_folded_expression(table, index->condition, inputs);
+	return predicate_implied_by(make_ands_implicit(canonicalize_qual((Expr *) condition, false)),
+								(List *) htable_replace_columns_by_inputs(target->where, target->relid, &inputs),
+								false);
+}
+
+/* Returns the names of all matching unique indexes.  The written form matches after a change of a function. */
+static List *
+find_unique_indexes(const HtableUniqueKey *key, const ConflictTarget *target, bool as_written)
+{
+	List	   *names = NIL;
 	ListCell   *lc;
 
 	foreach(lc, own_indexes_of(key))
 	{
 		const HtableIndexDefinition *index = lfirst(lc);
-		List	   *columns = NIL;
 
-		for (int i = 0; i < list_length(index->columns); i++)
-			columns = lappend(columns, makeString(list_nth(index->columns, i)));
-		if (index->is_unique && !index->is_invalid && list_difference(columns, names) == NIL &&
-			list_difference(names, columns) == NIL)
-			return pstrdup(index->name);
+		if (index->is_unique && !index->is_invalid && matches_index(target, key->only_table, index, as_written))
+			names = lappend(names, pstrdup(index->name));
 	}
-	return NULL;
+	return names != NIL || as_written ? names : find_unique_indexes(key, target, true);
 }
 
-const char *
-htable_conflict_target_index(const ModifyTable *plan)
+List *
+htable_conflict_target_indexes(const ModifyTable *plan)
 {
-	const TargetEntry *last = plan->exclRelTlist != NIL ? llast(plan->exclRelTlist) : NULL;
+	List	   *names = NIL;
+	ListCell   *lc;
 
-	if (last == NULL || !last->resjunk || !IsA(last->expr, Const))
-		return NULL;
-	/* Before version 16, a plan that is written and read again loses its empty strings. */
-	return last->resname != NULL ? last->resname : "";
+	foreach(lc, plan->exclRelTlist)
+	{
+		const TargetEntry *entry = lfirst(lc);
+
+		/* Before version 16, a plan that is written and read again loses its empty strings. */
+		if (entry->resjunk && IsA(entry->expr, Const))
+			names = lappend(names, entry->resname != NULL ? entry->resname : "");
+	}
+	return names;
 }
 
 /* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
@@ -153,17 +203,19 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 	OnConflictExpr *conflict = root->parse->onConflict;
 	const HtableUniqueKey *key = htable_describe_unique_row_key(relid, has_invalid_partitioned_index(relid));
 	List	   *names;
-	char	   *index = "";
+	List	   *indexes = NIL;
+	ListCell   *lc;
 
 	if (key == NULL)
 		return;
 	if (!OidIsValid(conflict->constraint))
-		names = conflict_target_column_names(conflict, relid);
+		names = conflict_target_elements(conflict, relid);
 	else if ((names = constraint_column_names(conflict->constraint, relid)) == NIL)
 		return;
-	if (!htable_unique_key_has_columns(key, names) && (index = find_unique_index(key, names)) == NULL)
+	if (!htable_unique_key_has_columns(key, names) &&
+		(indexes = find_unique_indexes(key, &(ConflictTarget) {relid, names, conflict->arbiterWhere}, false)) == NIL)
 		raise_unmatched_conflict_target(key);
-	if (key->obstacle != NULL && index[0] == '\0')
+	if (key->obstacle != NULL && indexes == NIL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("ON CONFLICT (%s) is not supported for relation \"%s\"",
@@ -178,11 +230,11 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 				 errdetail("PostgreSQL takes only the new row from foreign tables.")));
 	if (conflict->action == ONCONFLICT_UPDATE)
 		htable_conflict_refuse_transition_tables(relid);
-	conflict->exclRelTlist = lappend(conflict->exclRelTlist,
-									 makeTargetEntry((Expr *) makeBoolConst(true, false), -1, index, true));
+	foreach(lc, indexes != NIL ? indexes : list_make1(""))
+		conflict->exclRelTlist = lappend(conflict->exclRelTlist,
+										 makeTargetEntry((Expr *) makeBoolConst(true, false), -1, lfirst(lc), true));
 	conflict->arbiterElems = NIL;
 	conflict->constraint = InvalidOid;
-	/* The target's WHERE only serves to select partial indexes; a key of the whole table satisfies any predicate. */
 	conflict->arbiterWhere = NULL;
 	root->glob->relationOids = list_concat(root->glob->relationOids, key->relids);
 }

@@ -213,7 +213,7 @@ match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *
 	{
 		const HtableIndex *index = lfirst(lc);
 		HtableIndexUse *use = index->definition == NULL ? NULL :
-			match_clauses_to_index(root, rel, index, list_length(index->definition->columns) > 1 ? all : without_lists);
+			match_clauses_to_index(root, rel, index, index->nplain > 1 ? all : without_lists);
 
 		if (use != NULL && index_serves_clauses(rel, use, own) && (best == NULL || use->entries < best->entries))
 			best = use;
@@ -429,7 +429,7 @@ clauses_fix_all_indexed_cells(const HtableIndexUse *use, const HtableMapping *ta
 			(attnum == 0 || htable_mapping_column(table, attnum)->kind != HTABLE_COLUMN_KEY))
 			return false;
 	}
-	return true;
+	return use->index->computed == NULL;
 }
 
 HtableIndexUse *

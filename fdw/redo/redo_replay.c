@@ -181,12 +181,10 @@ send_rest(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *entry
 	const HtableRedoKeys *keys = IsInParallelMode() || rest.nrows == 0 ? NULL : htable_redo_rest_keys(&rest);
 	int64		now = htable_instant_now();
 	int64		pause = Min(now - entry->head.time, rest.nrefused * PAUSE_PER_REFUSED_ROW_MS);
-	uint32		holdoffs = InterruptHoldoffCount;
 
 	if (failure == NULL)
 		return;
 	replay->error = htable_attempt(raise_table_failure, failure, false);
-	InterruptHoldoffCount = holdoffs;
 	if (keys != NULL)
 		htable_redo_mark(htable_redo_prepare_mark(table, &entry->tid), entry->head.unsent, keys);
 	htable_redo_record_failure(replay->id, replay->error->sqlerrcode, htable_redo_error_text(replay->error),

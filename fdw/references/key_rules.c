@@ -123,7 +123,7 @@ htable_key_has_unique_index(const HtableForeignKey *key, const char *without)
 		const HtableIndexDefinition *index = lfirst(lc);
 
 		is_found |= index->is_unique && !index->is_invalid && strcmp(index->name, without) != 0 &&
-			are_same_columns(as_strings(index->columns), key->to.columns);
+			!htable_index_is_computed(index) && are_same_columns(as_strings(index->columns), key->to.columns);
 	}
 	foreach(lc, is_found ? NIL :
 			htable_query_oids(storage, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indisunique "

@@ -19,6 +19,26 @@
 /* Factor by which the limit on the entries to read grows, if the previous limit was too low. */
 #define HTABLE_INDEX_LIMIT_GROWTH	4
 
+/* The compiled predicate and expressions of a computed index. */
+typedef struct HtableIndexProgram
+{
+	ExprContext *context;		/* Has a parameter for each input column, which the caller sets. */
+	ExprState  *condition;
+	List	   *expressions;	/* ExprStates. */
+	bool		has_values;		/* Output: the condition is true, and no expression is NULL. */
+	Datum		values[INDEX_MAX_KEYS]; /* Output: the value of each expression. */
+} HtableIndexProgram;
+
+/* The part of a computed index's entries that follows the plain columns.  To readers, it is a bytea. */
+typedef struct HtableComputedPart
+{
+	HtableKeyPart whole;
+	/* The other fields are set when the first entry is made. */
+	HtableIndexProgram *program;
+	HtableKeyPart *results;		/* The encoding of each expression's value inside the bytea. */
+	int			inputs[INDEX_MAX_KEYS]; /* For each input, its position in HtableIndex.columns. */
+} HtableComputedPart;
+
 typedef struct HtableIndex
 {
 	const char *name;
@@ -31,7 +51,9 @@ typedef struct HtableIndex
 	int		   *parts;			/* For each part of the table's row key, its position in the index's row key. */
 	bool		is_lost;		/* The index has become unusable, so all further rescans read the table instead. */
 	const HtableIndexDefinition *definition;	/* NULL unless CREATE INDEX has made it (an "own" index). */
-	List	   *columns;		/* The indexed HtableColumns of the table. */
+	List	   *columns;		/* The HtableColumns of the table on which an entry depends. */
+	int			nplain;			/* For an own index, how many of the first `columns` are parts of an entry. */
+	HtableComputedPart *computed;	/* NULL unless the definition is computed. */
 } HtableIndex;
 
 /* Positions in the List of fdw_private that describes the secondary index of a scan (HTABLE_PRIVATE_INDEX). */
@@ -114,6 +136,31 @@ extern HtableIndex *htable_make_application_index(const HtableMapping *table, Ht
 extern bool htable_row_key_from_index_entry(const HtableIndex *index, const HtableMapping *table, rc_bytes entry,
 											StringInfo key);
 
+/* ---- index_expressions.c ---- */
+
+/* Fix the settings that affect the constants and the names in a definition's SQL.  Return a level for AtEOXact_GUC. */
+extern int	htable_use_index_literals(void);
+extern int	htable_use_catalog_path(void);
+
+/* Returns the raw parse tree of a definition's predicate or element. */
+extern Node *htable_parse_index_expression(const char *sql);
+
+/*
+ * These return a folded expression with a parameter for each of the named input columns, to which the first two append.
+ * They take a folded expression on the table's columns, the SQL that the owner has written, and the folded SQL of a
+ * definition.  The last raises 0A000 for anything that COMMIT must not run.
+ */
+extern Node *htable_replace_columns_by_inputs(Node *folded, Oid relid, List **inputs);
+extern Node *htable_analyze_written_expression(Oid relid, const char *sql, List **inputs);
+extern Node *htable_analyze_folded_expression(Oid relid, const char *sql, List *inputs);
+
+/* An error context callback, whose argument is the name of an index. */
+extern void htable_index_error_context(void *name);
+
+/* A run returns false and sets *bad if a function rejects the inputs.  It leaks into the current memory context. */
+extern HtableIndexProgram *htable_index_program_make(Oid relid, const HtableIndexDefinition *index);
+extern bool htable_index_program_run(HtableIndexProgram *program, HtableBadValue *bad);
+
 /* ---- index_own.c ---- */
 
 /* As in PostgreSQL.  An entry may become a region's start key, which must fit into a row key of hbase:meta. */
@@ -132,8 +179,11 @@ typedef struct HtableIndexEntry
 
 extern char *htable_index_table_name(const char *table_name, const HtableIndexDefinition *definition);
 
-/* Returns the distinct HtableColumns that a definition names, or NIL if one is missing. */
+/* Returns the distinct HtableColumns on which the entries depend, in their order; or NIL if one is missing. */
 extern List *htable_indexed_columns(const HtableMapping *table, const HtableIndexDefinition *definition);
+
+/* Do the type's values mean the same in any database, and decode without a user's code?  A domain itself is skipped. */
+extern bool htable_type_can_be_index_input(Oid type);
 
 /* These return a sentence, or NULL if the index is possible. */
 extern const char *htable_why_type_cannot_be_indexed(const char *column, Oid type, int32 typmod, Oid collation);
@@ -149,11 +199,17 @@ extern HtableIndex *htable_make_own_index(const HtableMapping *table, const Htab
 
 /*
  * Makes a row's entry in the current memory context.  `cells` has the stored value for each of index->columns, with
- * NULL data for an absent one.  Returns false and sets *bad if one does not decode, or if the entry is too long.
+ * NULL data for an absent one.  Returns false and sets *bad if one does not decode, if an expression rejects it, or if
+ * the entry is too long.  The second function takes the decoded values instead.
  */
 extern bool htable_own_entry_make(const HtableIndex *index, const HtableMapping *table, rc_bytes row_key,
 								  const rc_bytes *cells, HtableIndexEntry *entry, HtableBadValue *bad);
+extern bool htable_own_entry_of_values(const HtableIndex *index, const HtableMapping *table, rc_bytes row_key,
+									   const NullableDatum *values, HtableIndexEntry *entry, HtableBadValue *bad);
 extern bool htable_own_entry_parse(const HtableIndex *index, rc_bytes key, HtableIndexEntry *entry);
+
+/* Returns a mapping whose key has the elements of a unique index, and turns *value into such a key, for messages. */
+extern HtableMapping htable_own_index_elements(const HtableIndex *index, const HtableMapping *table, rc_bytes *value);
 
 /* Records an entry of a buffered change.  With only a row key, the row may have any values. */
 extern void htable_uncommitted_entry_add(const HtableIndex *index, CommandId command, const HtableIndexEntry *entry);

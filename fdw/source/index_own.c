@@ -6,15 +6,22 @@
  * for NULL.  The table's row key follows unchanged.  So every row has one entry, and NULL sorts last.  A key
  * column that has the bytes of a bigint has them here, too, so it can become one without a new build.
  *
+ * A computed index has one more part before the row key.  It is NULL if the predicate is not true or an expression is
+ * NULL, and otherwise a bytea with a part for each expression.  A value with a NULL never conflicts, so the checks of
+ * uniqueness need not know the predicate.
+ *
  * The index's HBase table is named after the indexed one and an ID.  Half of the ID is random, and half is a checksum
  * of what the entries depend on.  So an edited declaration cannot use the entries of another.
  */
 #include "index.h"
 
 #include "access/transam.h"
+#include "catalog/pg_collation.h"
+#include "nodes/nodeFuncs.h"
 #include "port/pg_crc32c.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 
 static const HtableColumnOptions part_options = {.column = ":key",.encoding = HTABLE_ENCODING_POSTGRES};
 static const HtableColumnOptions wide_part_options = {
@@ -35,7 +42,7 @@ htable_indexed_columns(const HtableMapping *table, const HtableIndexDefinition *
 	List	   *columns = NIL;
 	ListCell   *lc;
 
-	foreach(lc, definition->columns)
+	foreach(lc, list_concat(list_concat_copy(definition->leading, definition->columns), definition->inputs))
 	{
 		int			i = 0;
 
@@ -46,6 +53,12 @@ htable_indexed_columns(const HtableMapping *table, const HtableIndexDefinition *
 		columns = list_append_unique_ptr(columns, table->columns[i]);
 	}
 	return columns;
+}
+
+static bool
+is_plain_column(const HtableIndexDefinition *definition, const HtableColumn *column)
+{
+	return !htable_index_is_computed(definition) || htable_list_has_name(definition->columns, column->name);
 }
 
 static void
@@ -82,7 +95,16 @@ htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definit
 		append_with_length(text, column->codec->null_form);
 		if (column->element > 0)
 			appendStringInfo(text, " %d", column->element);
+		if (OidIsValid(column->collation) && htable_list_has_name(definition->inputs, column->name) &&
+			(definition->is_collated || !get_collation_isdeterministic(column->collation)))
+			htable_describe_collation(text, column->collation);
 	}
+	if (htable_index_is_computed(definition))
+		appendStringInfo(text, " %d %s", list_length(definition->columns), definition->condition);
+	foreach(lc, definition->expressions)
+		append_with_length(text, htable_text_bytes(lfirst(lc)));
+	if (definition->is_collated)
+		htable_describe_collation(text, DEFAULT_COLLATION_OID);
 	INIT_CRC32C(crc);
 	COMP_CRC32C(crc, text->data, text->len);
 	FIN_CRC32C(crc);
@@ -104,6 +126,18 @@ htable_why_type_cannot_be_indexed(const char *column, Oid type, int32 typmod, Oi
 	return NULL;
 }
 
+static bool
+is_composite_or_session_type(Oid type)
+{
+	return get_typtype(type) == TYPTYPE_COMPOSITE || htable_is_session_type(type);
+}
+
+bool
+htable_type_can_be_index_input(Oid type)
+{
+	return !htable_input_runs_user_code(type) && !htable_contains_type(type, is_composite_or_session_type);
+}
+
 bool
 htable_column_has_alias(const HtableMapping *table, const HtableColumn *column)
 {
@@ -112,14 +146,17 @@ htable_column_has_alias(const HtableMapping *table, const HtableColumn *column)
 }
 
 static const char *
-why_column_cannot_be_indexed(const HtableMapping *table, const HtableColumn *column)
+why_column_cannot_be_indexed(const HtableMapping *table, const HtableColumn *column, bool is_plain)
 {
 	if ((column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_CELL) ||
 		htable_column_has_alias(table, column))
 		return psprintf("Column \"%s\" is neither a part of the row key nor the only column of a cell.", column->name);
 	if (column->kind == HTABLE_COLUMN_CELL && column->on_bad != HTABLE_ON_BAD_ERROR)
 		return psprintf("Column \"%s\" has the option \"on_bad_value\".", column->name);
-	return htable_why_type_cannot_be_indexed(column->name, column->typid, column->typmod, column->collation);
+	if (is_plain)
+		return htable_why_type_cannot_be_indexed(column->name, column->typid, column->typmod, column->collation);
+	return htable_type_can_be_index_input(column->typid) ? NULL :
+		psprintf("The type of column \"%s\" depends on other objects.", column->name);
 }
 
 const char *
@@ -135,7 +172,8 @@ htable_why_table_cannot_have_index(const HtableMapping *table, const HtableIndex
 	if (table->ttl != NULL || table->row_ttl > 0)
 		return "Cells with a TTL would expire without their entries.";
 	for (int i = 0; i < list_length(columns) && obstacle == NULL; i++)
-		obstacle = why_column_cannot_be_indexed(table, list_nth(columns, i));
+		obstacle = why_column_cannot_be_indexed(table, list_nth(columns, i),
+												is_plain_column(definition, list_nth(columns, i)));
 	return obstacle;
 }
 
@@ -166,6 +204,18 @@ add_indexed_part(HtableMapping *entries, const HtableMapping *table, const Htabl
 	part->nullable = of_table->kind == HTABLE_COLUMN_KEY ? table->keys[of_table->part].nullable : !of_table->not_null;
 }
 
+static HtableKeyPart
+make_unmapped_part(const HtableMapping *entries, char *name, Oid type, int32 typmod)
+{
+	HtableKeyPart part = {.column = palloc_object(HtableColumn),.has_null_flag = true};
+
+	*part.column = (HtableColumn) {
+		0, name, HTABLE_COLUMN_KEY, type, typmod,.codec = htable_codec_make(&part_options, type, typmod, name)
+	};
+	htable_keypart_init(&part, entries, &part_options, false);
+	return part;
+}
+
 /* Lets quals and ORDER BY also use the leading parts of the row key, if they are like those of the index. */
 static void
 add_row_key_parts(HtableMapping *entries, const HtableMapping *table)
@@ -193,7 +243,9 @@ htable_make_own_index(const HtableMapping *table, const HtableIndexDefinition *d
 	index->fingerprint = strtou64(definition->id, NULL, 16);
 	*obstacle = htable_why_table_cannot_have_index(table, definition);
 	if (*obstacle == NULL && strcmp(definition->id, htable_index_id(table, definition, index->fingerprint >> 32)) != 0)
-		*obstacle = "The index was built for another HBase table, or for other cells, types or encodings.";
+		*obstacle = definition->is_collated ?
+			"The index was built for another HBase table, or for other cells, types, encodings or collations." :
+			"The index was built for another HBase table, or for other cells, types or encodings.";
 	if (*obstacle != NULL)
 		return NULL;
 	index->columns = htable_indexed_columns(table, definition);
@@ -205,53 +257,146 @@ htable_make_own_index(const HtableMapping *table, const HtableIndexDefinition *d
 	entries->columns = palloc0_array(HtableColumn *, table->natts);
 	entries->keys = palloc_array(HtableKeyPart, table->natts);
 	foreach(lc, index->columns)
-		add_indexed_part(entries, table, lfirst(lc));
-	add_row_key_parts(entries, table);
+	{
+		if (is_plain_column(definition, lfirst(lc)))
+			add_indexed_part(entries, table, lfirst(lc));
+	}
+	index->nplain = entries->nkeys;
+	if (htable_index_is_computed(definition))
+	{
+		index->computed = palloc0_object(HtableComputedPart);
+		index->computed->whole = make_unmapped_part(entries, definition->name, BYTEAOID, -1);
+	}
+	else
+		add_row_key_parts(entries, table);
 	return index;
+}
+
+static int
+position_of_column(const HtableIndex *index, const char *name)
+{
+	int			i = 0;
+
+	while (strcmp(((const HtableColumn *) list_nth(index->columns, i))->name, name) != 0)
+		i++;
+	return i;
+}
+
+/* Most statements make no entry, so they do not pay for the analysis. */
+static HtableComputedPart *
+compile_computed_part(const HtableIndex *index, const HtableMapping *table)
+{
+	const HtableIndexDefinition *definition = index->definition;
+	HtableComputedPart *computed = index->computed;
+	HtableIndexProgram *program;
+	MemoryContext caller;
+
+	if (computed->program != NULL)
+		return computed;
+	caller = MemoryContextSwitchTo(GetMemoryChunkContext(computed));
+	program = htable_index_program_make(table->relid, definition);
+	computed->results = palloc_array(HtableKeyPart, list_length(program->expressions));
+	for (int i = 0, element = 0; i < list_length(program->expressions); i++, element++)
+	{
+		const Node *result = (const Node *) ((const ExprState *) list_nth(program->expressions, i))->expr;
+		char	   *sql;
+
+		while (!htable_element_is_expression(sql = list_nth(definition->elements, element)))
+			element++;
+		sql = pnstrdup(sql + 1, Max(strlen(sql), 2) - 2);
+		if (htable_why_type_cannot_be_indexed(sql, exprType(result), exprTypmod(result), exprCollation(result)) != NULL)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("index \"%s\" cannot find the values of %s by their bytes", index->name, sql)));
+		computed->results[i] = make_unmapped_part(index->entries, sql, exprType(result), exprTypmod(result));
+	}
+	for (int i = 0; i < list_length(definition->inputs); i++)
+		computed->inputs[i] = position_of_column(index, list_nth(definition->inputs, i));
+	computed->program = program;
+	MemoryContextSwitchTo(caller);
+	return computed;
 }
 
 /* ---- entries ---- */
 
 /* Equal values get equal bytes: a range bound has no trailing zeros or spaces, and adding 0 turns -0 into 0. */
 static void
-append_value(const HtableKeyPart *part, Datum value, StringInfo out)
+append_part(const HtableKeyPart *part, NullableDatum given, StringInfo out, HtableIndexEntry *entry)
 {
 	HtableCodec *codec = part->column->codec;
-	int			begin = out->len;
+	Datum		value = given.value;
+	int			begin;
 	int			kept;
 
+	appendStringInfoString(out, given.isnull ? HTABLE_FLAG_NULL : HTABLE_FLAG_VALUE);
+	entry->has_null |= given.isnull;
+	if (given.isnull)
+		return;
 	if (codec->key_order == HTABLE_KEY_ORDERED_FLOAT)
 		value = codec->width == sizeof(float4) ? Float4GetDatum(DatumGetFloat4(value) + 0.0F) :
 			Float8GetDatum(DatumGetFloat8(value) + 0.0);
+	begin = out->len;
 	codec->encode_bound(codec, value, out);
 	htable_keypart_end(part, out, begin, &kept);
+}
+
+static bool
+append_computed_part(const HtableIndex *index, const HtableMapping *table, const NullableDatum *values, StringInfo out,
+					 HtableIndexEntry *entry, HtableBadValue *bad)
+{
+	const HtableComputedPart *computed = compile_computed_part(index, table);
+	HtableIndexProgram *program = computed->program;
+	ParamListInfo inputs = program->context->ecxt_param_list_info;
+	StringInfo	results = makeStringInfo();
+
+	for (int i = 0; i < inputs->numParams; i++)
+	{
+		inputs->params[i].value = values[computed->inputs[i]].value;
+		inputs->params[i].isnull = values[computed->inputs[i]].isnull;
+	}
+	if (!htable_index_program_run(program, bad))
+		return false;
+	for (int i = 0; i < list_length(program->expressions) && program->has_values; i++)
+		append_part(&computed->results[i], (NullableDatum) {program->values[i]}, results, entry);
+	append_part(&computed->whole, (NullableDatum) {
+		htable_bytes_datum(htable_bytes_view(results->data, results->len)), !program->has_values
+	}, out, entry);
+	return true;
 }
 
 bool
 htable_own_entry_make(const HtableIndex *index, const HtableMapping *table, rc_bytes row_key, const rc_bytes *cells,
 					  HtableIndexEntry *entry, HtableBadValue *bad)
 {
-	StringInfoData out;
+	NullableDatum values[INDEX_MAX_KEYS];
 
-	initStringInfo(&out);
 	*entry = (HtableIndexEntry) {0};
 	for (int i = 0; i < list_length(index->columns); i++)
 	{
 		const HtableColumn *column = list_nth(index->columns, i);
 		rc_bytes	bytes = column->kind == HTABLE_COLUMN_KEY ? htable_key_parts(table, row_key)[column->part] :
 			cells[i].data != NULL ? cells[i] : column->missing;
-		bool		is_null = bytes.data == NULL || htable_codec_is_null(column->codec, bytes);
-		Datum		value;
 
-		appendStringInfoString(&out, is_null ? HTABLE_FLAG_NULL : HTABLE_FLAG_VALUE);
-		entry->has_null |= is_null;
-		if (is_null)
-			continue;
-		if (!column->codec->decode(column->codec, (const char *) bytes.data, bytes.len, &value, bad))
+		values[i] = (NullableDatum) {.isnull = bytes.data == NULL || htable_codec_is_null(column->codec, bytes)};
+		if (!values[i].isnull &&
+			!column->codec->decode(column->codec, (const char *) bytes.data, bytes.len, &values[i].value, bad))
 			return htable_bad_value(bad, bad->sqlerrcode, "a value of column \"%s\" does not decode for index \"%s\"",
 									column->name, index->name);
-		append_value(&index->entries->keys[i], value, &out);
 	}
+	return htable_own_entry_of_values(index, table, row_key, values, entry, bad);
+}
+
+bool
+htable_own_entry_of_values(const HtableIndex *index, const HtableMapping *table, rc_bytes row_key,
+						   const NullableDatum *values, HtableIndexEntry *entry, HtableBadValue *bad)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	*entry = (HtableIndexEntry) {0};
+	for (int i = 0; i < index->nplain; i++)
+		append_part(&index->entries->keys[i], values[i], &out, entry);
+	if (index->computed != NULL && !append_computed_part(index, table, values, &out, entry, bad))
+		return false;
 	appendBinaryStringInfo(&out, (const char *) row_key.data, (int) row_key.len);
 	if (out.len > HTABLE_MAX_ENTRY_BYTES)
 		return htable_bad_value(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED,
@@ -270,14 +415,57 @@ htable_own_entry_parse(const HtableIndex *index, rc_bytes key, HtableIndexEntry 
 	rc_bytes	ignored;
 
 	*entry = (HtableIndexEntry) {.key = key,.row_key = key};
-	for (int i = 0; i < list_length(index->columns); i++)
+	for (int i = 0; i < index->nplain + (index->computed != NULL); i++)
 	{
 		entry->has_null |= entry->row_key.len > 0 && entry->row_key.data[0] == HTABLE_FLAG_NULL[0];
-		if (!htable_keypart_take(&index->entries->keys[i], &entry->row_key, &ignored, &bad))
+		if (!htable_keypart_take(i < index->nplain ? &index->entries->keys[i] : &index->computed->whole,
+								 &entry->row_key, &ignored, &bad))
 			return false;
 	}
 	entry->value = (rc_bytes) {key.data, key.len - entry->row_key.len};
 	return entry->row_key.len > 0;
+}
+
+/* Takes a part off the front of *rest, and returns it with its flag and its end. */
+static rc_bytes
+take_whole_part(const HtableKeyPart *part, rc_bytes *rest)
+{
+	rc_bytes	before = *rest;
+
+	(void) htable_keypart_take(part, rest, &(rc_bytes) {0}, NULL);
+	return (rc_bytes) {before.data, before.len - rest->len};
+}
+
+HtableMapping
+htable_own_index_elements(const HtableIndex *index, const HtableMapping *table, rc_bytes *value)
+{
+	HtableMapping shown = *index->entries;
+	const List *elements = index->definition->elements;
+	rc_bytes	plain[INDEX_MAX_KEYS];
+	rc_bytes	results;
+	Datum		whole;
+
+	shown.relid = table->relid;
+	shown.nkeys = index->computed != NULL ? list_length(elements) : index->nplain;
+	if (index->computed == NULL)
+		return shown;
+	for (int i = 0; i < index->nplain; i++)
+		plain[i] = take_whole_part(&shown.keys[i], value);
+	(void) htable_keypart_take(&index->computed->whole, value, &results, NULL);
+	(void) htable_codec_decode_key(index->computed->whole.column->codec, results, &whole, NULL);
+	results = htable_bytes_view(VARDATA_ANY(DatumGetPointer(whole)), VARSIZE_ANY_EXHDR(DatumGetPointer(whole)));
+	shown.keys = palloc_array(HtableKeyPart, shown.nkeys);
+	*value = htable_text_bytes("");
+	for (int i = 0, nresults = 0; i < shown.nkeys; i++)
+	{
+		const char *sql = list_nth(elements, i);
+		int			at = htable_element_is_expression(sql) ? -1 :
+			position_of_column(index, list_nth(index->definition->columns, i - nresults));
+
+		shown.keys[i] = at < 0 ? compile_computed_part(index, table)->results[nresults++] : index->entries->keys[at];
+		*value = htable_bytes_join(*value, at < 0 ? take_whole_part(&shown.keys[i], &results) : plain[at]);
+	}
+	return shown;
 }
 
 /* ---- uncommitted entries ---- */

@@ -73,6 +73,9 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 		assumption->is_abandoned = tests_all_rows && htable_why_index_is_unreadable(connection, table, index) != NULL;
 		for (int i = 0; i < index->entries->nkeys; i++)
 			assumption->attnos = bms_add_member(assumption->attnos, index->entries->keys[i].column->attnum);
+		for (int i = 0; i < list_length(index->columns); i++)
+			assumption->attnos = bms_add_member(assumption->attnos,
+												((HtableColumn *) list_nth(index->columns, i))->attnum);
 	}
 }
 
@@ -101,6 +104,23 @@ index_key_parts_to_search(const HtableMapping *table, const HtableMapping *entri
 	return parts;
 }
 
+/* The checks of uniqueness search for the computed part, too.  No entry will do if it cannot be computed. */
+static HtableRangeSet *
+range_of_computed_entry(const HtableIndex *index, const HtableMapping *table, rc_bytes key, const TupleTableSlot *slot)
+{
+	NullableDatum values[INDEX_MAX_KEYS];
+	HtableIndexEntry entry;
+
+	for (int i = 0; i < list_length(index->columns); i++)
+	{
+		int			at = ((const HtableColumn *) list_nth(index->columns, i))->attnum - 1;
+
+		values[i] = (NullableDatum) {slot->tts_values[at], slot->tts_isnull[at]};
+	}
+	return htable_own_entry_of_values(index, table, key, values, &entry, &(HtableBadValue) {0}) ?
+		htable_ranges_prefix(entry.key) : htable_ranges_union(NIL);
+}
+
 void
 htable_audit_queue_index_check(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key,
 							   const TupleTableSlot *slot)
@@ -108,16 +128,18 @@ htable_audit_queue_index_check(HtableAudit *audit, HtableAssumption *assumption,
 	const HtableMapping *table = audit->mapping;
 	const HtablePending *pending = htable_pending_find(table->serverid, table->table_name);
 	Bitmapset  *parts = index_key_parts_to_search(table, assumption->index->entries, slot);
+	bool		is_computed = assumption->index->computed != NULL;
 	MemoryContext caller;
 	ExpectedIndexEntry *expected;
 
 	/* An uncommitted row need not have its index entry yet. */
-	if (parts == NULL || (pending != NULL && htable_pending_has(pending, key, HTABLE_NEWEST)))
+	if ((parts == NULL && !is_computed) || (pending != NULL && htable_pending_has(pending, key, HTABLE_NEWEST)))
 		return;
 	caller = MemoryContextSwitchTo(audit->batch_context);
 	expected = palloc(sizeof(ExpectedIndexEntry));
 	*expected = (ExpectedIndexEntry) {
-		htable_bytes_copy(key), htable_index_ranges_of_row(assumption->index, table, parts, slot)
+		htable_bytes_copy(key), is_computed ? range_of_computed_entry(assumption->index, table, key, slot) :
+		htable_index_ranges_of_row(assumption->index, table, parts, slot)
 	};
 	assumption->unconfirmed = lappend(assumption->unconfirmed, expected);
 	MemoryContextSwitchTo(caller);

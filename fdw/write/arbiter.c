@@ -22,17 +22,18 @@ struct HtableArbiter
 void
 htable_arbiter_begin(HtableModify *modify, const ModifyTable *plan)
 {
-	const char *target = htable_conflict_target_index(plan);
+	const List *targets = htable_conflict_target_indexes(plan);
 	HtableArbiter *arbiter;
 
 	if (modify->indexes == NULL || !modify->indexes->has_unique ||
-		(target != NULL ? target[0] == '\0' : plan->onConflictAction != ONCONFLICT_NOTHING))
+		(targets != NIL ? htable_list_has_name(targets, "") : plan->onConflictAction != ONCONFLICT_NOTHING))
 		return;
 	htable_foreach_index(each, modify->indexes)
-		each->is_arbiter = target != NULL ? strcmp(each->index->name, target) == 0 : each->index->definition->is_unique;
+		each->is_arbiter = targets != NIL ? htable_list_has_name(targets, each->index->name) :
+			each->index->definition->is_unique;
 	modify->insert->arbiter = arbiter = palloc0_object(HtableArbiter);
 	modify->insert->looks_later = !modify->insert->stamps;
-	arbiter->includes_row_key = target == NULL;
+	arbiter->includes_row_key = targets == NIL;
 	arbiter->lock_modes = modify->insert->skips ? HTABLE_LOCKS_OF_INSERT :
 		htable_conflict_lock_modes(modify->mapping, htable_conflict_set_columns(modify, plan));
 	arbiter->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw arbiter", ALLOCSET_DEFAULT_SIZES);

@@ -1,0 +1,287 @@
+/*
+ * index_expressions.c
+ *		Analyzes and evaluates the predicate and the expressions of a unique index.
+ *
+ * COMMIT and workers compute entries, and an entry must not change while its row stays.  So they run the folded text of
+ * the definition (index_ddl/index_folding.c), which has only built-in immutable functions.  It has $n for the n-th
+ * input column, and no name of a user's object.  So it survives all DDL but the rename of an enum label that it has.
+ *
+ * A table's owner can put any text into the definition, so each use verifies this.
+ */
+#include "index.h"
+
+#include "access/relation.h"
+#include "access/transam.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_proc.h"
+#include "executor/executor.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_collate.h"
+#include "parser/parse_expr.h"
+#include "parser/parse_relation.h"
+#include "parser/parser.h"
+#include "parser/scanner.h"
+#include "utils/guc.h"
+#include "utils/syscache.h"
+
+/* Settings besides search_path that change how a definition's text is written or read. */
+static const char *const literal_settings[][2] = {
+	{"DateStyle", "ISO, MDY"}, {"IntervalStyle", "postgres"}, {"array_nulls", "on"}, {"extra_float_digits", "3"},
+	{"standard_conforming_strings", "on"}, {"transform_null_equals", "off"}, {"xmloption", "content"}
+};
+
+/* Settings on which functions depend although they are marked IMMUTABLE, as in bytea::text and AT TIME ZONE 'IST'. */
+static const char *const result_settings[][2] = {
+	{"bytea_output", "hex"}, {"extra_float_digits", "1"}, {"quote_all_identifiers", "off"}, {"TimeZone", "UTC"},
+	{"timezone_abbreviations", "Default"}, {"xmlbinary", "base64"}, {"IntervalStyle", "postgres"}
+};
+
+/* The columns of a table that $1, $2, ... stand for. */
+typedef struct InputColumns
+{
+	Oid			relid;
+	List	   *names;
+} InputColumns;
+
+static int
+use_settings(const char *const settings[][2], int n)
+{
+	int			level = NewGUCNestLevel();
+
+	for (int i = 0; i < n; i++)
+	{
+		if (strcmp(GetConfigOption(settings[i][0], false, false), settings[i][1]) != 0)
+			htable_override_setting(settings[i][0], settings[i][1]);
+	}
+	return level;
+}
+
+int
+htable_use_index_literals(void)
+{
+	return use_settings(literal_settings, lengthof(literal_settings));
+}
+
+int
+htable_use_catalog_path(void)
+{
+	int			level = NewGUCNestLevel();
+
+	htable_override_setting("search_path", "pg_catalog, pg_temp");
+	return level;
+}
+
+Node *
+htable_parse_index_expression(const char *sql)
+{
+	int			level = htable_use_index_literals();
+	const RawStmt *parsed = linitial(raw_parser(sql, RAW_PARSE_PLPGSQL_EXPR));
+	const List *targets = castNode(SelectStmt, parsed->stmt)->targetList;
+
+	AtEOXact_GUC(false, level);
+	if (list_length(targets) != 1)
+		ereport(ERROR, (errcode(ERRCODE_SYNTAX_ERROR), errmsg("\"%s\" is not one expression", sql)));
+	return linitial_node(ResTarget, targets)->val;
+}
+
+/* ---- inputs ---- */
+
+/* An input has the base type of its column, so that no domain is named or checked. */
+static Node *
+make_input(const InputColumns *inputs, int number)
+{
+	Param	   *input = makeNode(Param);
+
+	input->paramkind = PARAM_EXTERN;
+	input->paramid = number;
+	input->location = -1;
+	get_atttypetypmodcoll(inputs->relid, get_attnum(inputs->relid, list_nth(inputs->names, number - 1)),
+						  &input->paramtype, &input->paramtypmod, &input->paramcollid);
+	input->paramtype = getBaseTypeAndTypmod(input->paramtype, &input->paramtypmod);
+	return (Node *) input;
+}
+
+static Node *
+resolve_input(ParseState *state, ParamRef *reference)
+{
+	const InputColumns *inputs = state->p_ref_hook_state;
+
+	return reference->number >= 1 && reference->number <= list_length(inputs->names) ?
+		make_input(inputs, reference->number) : NULL;
+}
+
+static Node *
+replace_columns(Node *node, void *context)
+{
+	InputColumns *inputs = context;
+	char	   *name;
+	int			number = 1;
+
+	if (node == NULL || !IsA(node, Var) || ((Var *) node)->varattno <= 0)
+		return expression_tree_mutator(node, replace_columns, context);
+	name = get_attname(inputs->relid, ((Var *) node)->varattno, false);
+	if (!htable_list_has_name(inputs->names, name))
+		inputs->names = lappend(inputs->names, name);
+	while (strcmp(list_nth(inputs->names, number - 1), name) != 0)
+		number++;
+	return make_input(inputs, number);
+}
+
+/* Folding again removes the casts from domains to their base types. */
+Node *
+htable_replace_columns_by_inputs(Node *folded, Oid relid, List **names)
+{
+	InputColumns inputs = {relid, *names};
+
+	folded = replace_columns(folded, &inputs);
+	*names = inputs.names;
+	return eval_const_expressions(NULL, folded);
+}
+
+/* ---- analysis ---- */
+
+/* Parse analysis itself may run a user's code, for a constant whose type contains a domain. */
+static void
+refuse_names_outside_catalog(const char *sql)
+{
+	core_yy_extra_type extra;
+	core_yyscan_t scanner = scanner_init(sql, &extra, &ScanKeywords, ScanKeywordTokens);
+	core_YYSTYPE value;
+	YYLTYPE		at;
+	int			token;
+
+	for (int before = 0; (token = core_yylex(&value, &at, scanner)) != 0; before = at)
+	{
+		if (token == '.' && strncmp(sql + before, "pg_catalog.", strlen("pg_catalog.")) != 0)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("%s names a function, operator, type or collation that is not built in", sql)));
+	}
+	scanner_finish(scanner);
+}
+
+/* A built-in SQL function that is not inlined would need a snapshot. */
+static bool
+is_not_internal_function(Oid function, void *unused)
+{
+	return function >= FirstGenbkiObjectId ||
+		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(function)) != INTERNALlanguageId;
+}
+
+static bool
+depends_on_database(Node *node, void *unused)
+{
+	return node != NULL &&
+		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_not_internal_function, NULL) ||
+		 (IsA(node, Const) && htable_contains_type(exprType(node), htable_is_session_type)) ||
+		 expression_tree_walker(node, depends_on_database, NULL));
+}
+
+/* As for a local index, the owner's text runs as the owner.  Without `inputs`, it names the columns. */
+static Node *
+analyze(Oid relid, const char *sql, InputColumns *inputs)
+{
+	Relation	rel = relation_open(relid, AccessShareLock);
+	ParseState *state = make_parsestate(NULL);
+	int			path_level = htable_use_catalog_path();
+	int			level = htable_use_index_literals();
+	Oid			caller;
+	int			security;
+	Node	   *node;
+
+	GetUserIdAndSecContext(&caller, &security);
+	SetUserIdAndSecContext(rel->rd_rel->relowner, security | SECURITY_RESTRICTED_OPERATION);
+	state->p_paramref_hook = inputs != NULL ? resolve_input : NULL;
+	state->p_ref_hook_state = inputs;
+	if (inputs != NULL)
+		refuse_names_outside_catalog(sql);
+	else
+		addNSItemToQuery(state, addRangeTableEntryForRelation(state, rel, AccessShareLock, NULL, false, true),
+						 false, true, true);
+	relation_close(rel, NoLock);
+	node = transformExpr(state, htable_parse_index_expression(sql), EXPR_KIND_INDEX_EXPRESSION);
+	assign_expr_collations(state, node);
+	if (inputs != NULL && (depends_on_database(node, NULL) || contain_mutable_functions(node)))
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s has more than built-in immutable functions and plain constants", sql)));
+	/* The bodies of SQL functions were written for the session's syntax. */
+	if (inputs == NULL)
+		AtEOXact_GUC(false, level);
+	node = (Node *) expression_planner((Expr *) node);
+	AtEOXact_GUC(false, path_level);
+	SetUserIdAndSecContext(caller, security);
+	return node;
+}
+
+Node *
+htable_analyze_written_expression(Oid relid, const char *sql, List **inputs)
+{
+	return htable_replace_columns_by_inputs(analyze(relid, sql, NULL), relid, inputs);
+}
+
+Node *
+htable_analyze_folded_expression(Oid relid, const char *sql, List *inputs)
+{
+	return analyze(relid, sql, &(InputColumns) {relid, inputs});
+}
+
+/* ---- evaluation ---- */
+
+void
+htable_index_error_context(void *name)
+{
+	errcontext("checking the definition of index \"%s\"", (char *) name);
+}
+
+HtableIndexProgram *
+htable_index_program_make(Oid relid, const HtableIndexDefinition *index)
+{
+	HtableIndexProgram *program = palloc0_object(HtableIndexProgram);
+	ErrorContextCallback context = {error_context_stack, htable_index_error_context, index->name};
+	ListCell   *lc;
+
+	Assert(htable_index_is_computed(index));
+	error_context_stack = &context;
+	program->context = CreateStandaloneExprContext();
+	program->context->ecxt_param_list_info = makeParamList(list_length(index->inputs));
+	for (int i = 0; i < list_length(index->inputs); i++)
+		program->context->ecxt_param_list_info->params[i] = (ParamExternData) {
+			.ptype = exprType(make_input(&(InputColumns) {relid, index->inputs}, i + 1))
+		};
+	foreach(lc, lcons(index->condition, list_copy(index->expressions)))
+		program->expressions = lappend(program->expressions,
+									   ExecInitExpr((Expr *) htable_analyze_folded_expression(relid, lfirst(lc),
+																							  index->inputs), NULL));
+	program->condition = linitial(program->expressions);
+	program->expressions = list_delete_first(program->expressions);
+	error_context_stack = context.previous;
+	return program;
+}
+
+static bool
+evaluate(void *arg)
+{
+	HtableIndexProgram *program = arg;
+	bool		is_null;
+
+	program->has_values = DatumGetBool(ExecEvalExpr(program->condition, program->context, &is_null)) && !is_null;
+	for (int i = 0; i < list_length(program->expressions) && program->has_values; i++)
+	{
+		program->values[i] = ExecEvalExpr(list_nth(program->expressions, i), program->context, &is_null);
+		program->has_values = !is_null;
+	}
+	return true;
+}
+
+bool
+htable_index_program_run(HtableIndexProgram *program, HtableBadValue *bad)
+{
+	int			level = use_settings(result_settings, lengthof(result_settings));
+	ErrorData  *error = htable_attempt(evaluate, program, false);
+
+	AtEOXact_GUC(false, level);
+	if (error != NULL && htable_sqlstate_must_end_query(error->sqlerrcode))
+		ReThrowError(error);
+	return error == NULL || htable_bad_value(bad, error->sqlerrcode, "%s", error->message);
+}
