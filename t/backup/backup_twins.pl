@@ -34,13 +34,14 @@ my @tables = qw(orders ledger queue late);
 my $all = 'FROM generate_series(1, ' . ROWS . ') g';
 $pg->run('CREATE TABLE customers (id serial PRIMARY KEY)', "INSERT INTO customers SELECT $all");
 $app->move('orders', 'id bigint PRIMARY KEY, customer int REFERENCES customers ON DELETE CASCADE, ref text UNIQUE,'
-	. ' cents int', "INSERT INTO orders@ SELECT g, g, 'r' || g, 100 $all", 'CREATE INDEX ON orders@ (customer)');
+	. ' cents int', "INSERT INTO orders@ SELECT g, g, 'r' || g, 100 $all", 'CREATE INDEX ON orders@ (customer)',
+	'CREATE UNIQUE INDEX ON orders@ (upper(ref)) WHERE cents <= 100');
 $app->move('queue', 'id bigint PRIMARY KEY, n int');
 $pg->run(q{ALTER SERVER hbase OPTIONS (SET move_layout 'cells')});
 $app->move('ledger', 'id bigint PRIMARY KEY, n int, note text', "INSERT INTO ledger@ SELECT g, 0 $all",
-	'CREATE INDEX ON ledger@ (note)');
+	'CREATE INDEX ON ledger@ (note)', 'CREATE INDEX ON ledger@ (id) WHERE n = 0');
 $app->both('CREATE TABLE late@ (id bigint PRIMARY KEY, n int)', "INSERT INTO late@ SELECT g, 0 $all",
-	'CREATE INDEX ON late@ (n)');
+	'CREATE INDEX ON late@ (n)', 'CREATE UNIQUE INDEX ON late@ ((-id)) WHERE n > 10');
 $pg->run(q{ALTER FOREIGN TABLE queue OPTIONS (truncatable 'true')}, <<'SQL');
 CREATE FUNCTION step(k int, a bigint, b bigint) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE

@@ -29,6 +29,11 @@ my @columns = qw(id a u d f s n);
 my %types = (a => 'int4', u => 'text', d => 'numeric', f => 'float8', s => 'char(2)', n => 'int4');
 my (%seen, @log, $has_run_ddl, $redeclaration, $stored, $drop, $old);
 
+# Unique indexes with a predicate or expressions, which are also conflict targets.
+my @computed = ('(lower(u)) WHERE f > 0', q{(a) WHERE s IN ('x', 'xy') AND d IS NOT NULL},
+	'((a % 5), s) WHERE f IS NULL',
+	q{((d + 1), (u || 'x')) WHERE s <> 'y'}, '(a) WHERE f = 1');
+
 sub value_of { my ($column) = @_; return $column ne 'id' && chance(0.15) ? 'NULL' : pick(@{ $values{$column} }) }
 sub row { my %given = @_; return '(' . join(', ', map { $given{$_} // value_of($_) } @columns) . ')' }
 sub rows { return join ', ', map { row() } 0 .. rand 4 }
@@ -56,14 +61,14 @@ sub query
 
 sub write_statement
 {
-	my $target = pick('id', 'u', 'u', 'd, a');
+	my $target = pick('(id)', '(u)', '(u)', '(d, a)', @computed[ 0, 1 ], pick(@computed));
 	my $one = pick(map { assignment($_) } qw(id u));
 	my $distinct = join ', ', map { row(u => $_) } (shuffle @{ $values{u} })[ 0 .. 3 ];
 	return pick('INSERT INTO t VALUES ' . row(), 'INSERT INTO t VALUES ' . rows(),
 		'INSERT INTO t VALUES ' . rows() . ' ON CONFLICT DO NOTHING' . pick('', ' RETURNING *'),
-		'INSERT INTO t VALUES ' . rows() . " ON CONFLICT ($target) DO NOTHING",
+		'INSERT INTO t VALUES ' . rows() . " ON CONFLICT $target DO NOTHING",
 		"INSERT INTO t VALUES $distinct ON CONFLICT (u) DO UPDATE SET n = t.n + 1",
-		'INSERT INTO t VALUES ' . row() . " ON CONFLICT ($target) DO UPDATE SET "
+		'INSERT INTO t VALUES ' . row() . " ON CONFLICT $target DO UPDATE SET "
 		. pick(map {"$_ = excluded.$_"} @columns) . pick('', ' WHERE t.a > 0', ' RETURNING *'),
 		$foreign->{pg_server_version} < 170_000 ? () :
 		'MERGE INTO shown USING (VALUES (' . value_of('id') . ')) v (k) ON id = k WHEN MATCHED THEN UPDATE SET '
@@ -78,6 +83,8 @@ sub ddl
 	my ($name, $other) = map { 'i' . int rand 4 } 1, 2;
 	my $list = join ', ', map { $_ . pick('', '', ' DESC') } (shuffle @columns)[ 0 .. rand 2 ];
 	return pick(("CREATE INDEX $name ON t ($list)") x 3, "CREATE UNIQUE INDEX IF NOT EXISTS $name ON t (a, d)",
+		("CREATE INDEX $name ON t ($list) WHERE " . predicate()) x 2,
+		("CREATE UNIQUE INDEX $name ON t " . pick(@computed)) x 2,
 		"DROP INDEX $name", "REINDEX INDEX $name", "ALTER INDEX $name RENAME TO $other",
 		'ALTER TABLE t DROP CONSTRAINT by_u, ADD CONSTRAINT by_u UNIQUE (u)',
 		'ALTER TABLE t RENAME a TO z; ALTER TABLE t RENAME z TO a', 'ALTER TABLE t DROP n, ADD n int',
@@ -131,7 +138,8 @@ sub write_without_indexes
 sub first_indexes
 {
 	return 'ALTER TABLE t ADD CONSTRAINT by_u UNIQUE (u)', 'CREATE UNIQUE INDEX i0 ON t (a, d)',
-		'CREATE INDEX i1 ON t (' . pick('f, s', 's, f') . ')';
+		'CREATE INDEX i1 ON t (' . pick('f, s', 's, f') . ')', 'CREATE INDEX i4 ON t (d) WHERE a IS NULL',
+		map {"CREATE UNIQUE INDEX i5$_ ON t $computed[$_]"} 0, 1;
 }
 
 # Runs a statement on both tables, and returns whether it has succeeded.
@@ -176,7 +184,7 @@ sub transaction
 	compare_in_old_snapshot();
 	return write_without_indexes() if ++$seen{transactions} % 70 == 35;
 	return both(statement()) if chance(0.3);
-	both($_) for 'BEGIN', 'SAVEPOINT s';
+	both($_) for 'BEGIN' . ($ENV{HTABLE_TEST_MVCC} ? pick('', ' ISOLATION LEVEL SERIALIZABLE') : ''), 'SAVEPOINT s';
 	$foreign->do(q{SET LOCAL htable_fdw.pending_memory = '16kB'}) if chance(0.2);
 	for (0 .. rand 7)
 	{

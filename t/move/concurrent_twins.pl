@@ -137,6 +137,7 @@ CREATE TABLE item (id serial PRIMARY KEY, shop int REFERENCES shop, code int UNI
 	document jsonb) WITH (fillfactor = 10);
 ALTER TABLE item ALTER document SET STORAGE EXTERNAL;
 INSERT INTO item SELECT g, g % 10, g, 0, repeat('n', 240) FROM generate_series(1, @{[ ROWS ]}) g;
+CREATE UNIQUE INDEX ON item (shop, (id % 500)) WHERE rare = 1; CREATE INDEX ON item (n) WHERE rare IS NULL;
 CREATE INDEX ON item (shop); CREATE TABLE twin (LIKE item INCLUDING ALL); INSERT INTO twin TABLE item
 SQL
 	start_clients();

@@ -60,6 +60,7 @@ sub statement
 		"INSERT INTO t (id, a, c) VALUES $row ON CONFLICT (id) DO UPDATE SET c = excluded.c",
 		"INSERT INTO t (id, a, c) VALUES $row ON CONFLICT (id) DO UPDATE SET a = 0 WHERE t.c IS NULL RETURNING c",
 		"INSERT INTO t (id, a, c) VALUES $row ON CONFLICT (a, c) DO UPDATE SET c = NULL RETURNING id",
+		"INSERT INTO t (id, a, c) VALUES $row ON CONFLICT (a) WHERE c IS NULL DO NOTHING RETURNING id",
 		'UPDATE t SET c = ' . value_of() . ' WHERE id = ' . id(), 'UPDATE t SET c = DEFAULT WHERE id = ' . id(),
 		'UPDATE t SET c = NULL WHERE id < 30 AND (' . predicate() . ')',
 		'UPDATE t SET id = ' . id() . ' WHERE id = ' . id() . ' RETURNING c',
@@ -74,7 +75,8 @@ sub migration
 		$type =~ /\[|json/ ? 'CREATE INDEX ON t USING gin (c)' : ('CREATE UNIQUE INDEX ON t (a, c)') x 2,
 		'ALTER TABLE t ALTER c SET DEFAULT ' . value_of(), 'ALTER TABLE t ADD CHECK (c IS NOT NULL OR id < 20)',
 		'ALTER TABLE t RENAME c TO z; ALTER TABLE t RENAME z TO c', 'DROP INDEX t_c_idx', 'DROP INDEX t_expr_a_idx',
-		'ALTER TABLE t ALTER c SET NOT NULL', 'ANALYZE t',
+		'ALTER TABLE t ALTER c SET NOT NULL', 'ANALYZE t', 'CREATE INDEX ON t (a) WHERE ' . predicate(),
+		('CREATE UNIQUE INDEX ON t (a) WHERE c IS NULL', 'CREATE UNIQUE INDEX ON t ((-a)) WHERE c <> ' . value_of()),
 		$retyped{$type} ? ("ALTER TABLE t ALTER c TYPE $retyped{$type}") x 3 : ());
 }
 
