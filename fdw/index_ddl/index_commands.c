@@ -237,6 +237,21 @@ create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 		show_index_on_parent(parent, raw, index->name, sql);
 }
 
+/* The definition only has the names of its functions, so a change of its meaning must not go unnoticed. */
+static void
+fold_again(Oid relid, HtableIndexDefinition *index)
+{
+	const char *before = htable_index_definitions_write(list_make1(index));
+	const char *obstacle = htable_try_to_fold_index(relid, index);
+
+	if (obstacle != NULL)
+		ereport(WARNING,
+				(errmsg("index \"%s\" keeps the expressions with which it was last built", index->name),
+				 errdetail_internal("%s", obstacle)));
+	else if (strcmp(before, htable_index_definitions_write(list_make1(index))) != 0)
+		ereport(WARNING, (errmsg("index \"%s\" now uses changed definitions of its functions", index->name)));
+}
+
 static void
 rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 {
@@ -247,12 +262,9 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 	foreach(lc, indexes)
 	{
 		HtableIndexDefinition *index = lfirst(lc);
-		const char *obstacle = htable_index_is_computed(index) ? htable_try_to_fold_index(relid, index) : NULL;
 
-		if (obstacle != NULL)
-			ereport(WARNING,
-					(errmsg("index \"%s\" keeps the expressions with which it was last built", index->name),
-					 errdetail_internal("%s", obstacle)));
+		if (htable_index_is_computed(index))
+			fold_again(relid, index);
 		htable_notice_unshown_index(htable_parent_over_table(relid), index);
 		htable_index_build(relid, index, command->concurrently);
 	}
@@ -308,6 +320,7 @@ fold_again_if_retyped(Oid relid, HtableIndexDefinition *index, const List *colum
 void
 htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 {
+	bool		is_verified = !htable_dump_is_being_restored();
 	List	   *columns = NIL;
 	Oid			named;
 	ListCell   *table;
@@ -318,19 +331,18 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
 			columns = lappend(columns, lfirst_node(AlterTableCmd, lc)->name);
 	}
-	if (columns == NIL || htable_dump_is_being_restored() ||
-		!OidIsValid(named = RangeVarGetRelid(stmt->relation, NoLock, true)))
+	if (columns == NIL || !OidIsValid(named = RangeVarGetRelid(stmt->relation, NoLock, true)))
 		return;
 	foreach(table, htable_hbase_tables_among_inheritors(named))
 	{
 		Oid			relid = lfirst_oid(table);
 
-		foreach(lc, columns)
+		foreach(lc, is_verified ? columns : NIL)
 			check_unbuilt_indexes_of_column(relid, lfirst(lc));
 		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
 		{
 			if (fold_again_if_retyped(relid, lfirst(lc), columns) ||
-				htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL}) == NULL)
+				(is_verified && !htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL})))
 				rebuild_indexes(&(HtableIndexCommand) {.tag = "ALTER TABLE"}, relid, list_make1(lfirst(lc)));
 		}
 	}

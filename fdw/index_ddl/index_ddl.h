@@ -16,9 +16,6 @@
 
 /* ---- index_folding.c ---- */
 
-/* Returns SQL that means the same in any session. */
-extern char *htable_deparse_index_expression(Oid relid, Node *expression);
-
 /* Returns HtableIndexDefinition.leading for a non-unique index with this analyzed predicate and these columns. */
 extern List *htable_leading_columns(Oid relid, Node *predicate, const List *columns);
 

@@ -14,19 +14,6 @@
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
-#include "utils/ruleutils.h"
-
-char *
-htable_deparse_index_expression(Oid relid, Node *expression)
-{
-	int			level = htable_use_catalog_path();
-	char	   *text;
-
-	(void) htable_use_index_literals();
-	text = deparse_expression(expression, deparse_context_for(get_rel_name(relid), relid), false, false);
-	AtEOXact_GUC(false, level);
-	return text;
-}
 
 /* ---- leading columns ---- */
 
@@ -138,16 +125,29 @@ prepare_for_deparsing(Node *node, void *unused)
 	return node;
 }
 
+/* Values such as jsonb contain text too, which their functions compare in the database's collation. */
+static bool
+may_contain_text(Node *node, void *unused)
+{
+	Oid			type = node != NULL && !IsA(node, List) ? exprType(node) : InvalidOid;
+
+	if (!OidIsValid(type))
+		return expression_tree_walker(node, may_contain_text, NULL);
+	return type_is_collatable(type) ||
+		(get_typlen(type) < 0 && type != NUMERICOID && type != BYTEAOID && type != BITOID && type != VARBITOID);
+}
+
 /* Equality is the same in all deterministic collations. */
 static bool
 depends_on_collation(Node *node, void *unused)
 {
 	RegProcedure estimator = node == NULL ? InvalidOid : is_opclause(node) ? get_oprrest(((OpExpr *) node)->opno) :
 		IsA(node, ScalarArrayOpExpr) ? get_oprrest(((ScalarArrayOpExpr *) node)->opno) : InvalidOid;
+	bool		ignores_text = node == NULL || estimator == F_EQSEL || estimator == F_NEQSEL || IsA(node, List) ||
+		IsA(node, NullTest) || IsA(node, RelabelType);
 
-	return node != NULL &&
-		((OidIsValid(exprInputCollation(node)) && estimator != F_EQSEL && estimator != F_NEQSEL) ||
-		 IsA(node, RowCompareExpr) || expression_tree_walker(node, depends_on_collation, NULL));
+	return (!ignores_text && expression_tree_walker(node, may_contain_text, NULL)) ||
+		expression_tree_walker(node, depends_on_collation, NULL);
 }
 
 static char *

@@ -17,6 +17,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/planner.h"
 #include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -74,60 +75,83 @@ own_indexes_of(const HtableUniqueKey *key)
 typedef struct ConflictTarget
 {
 	Oid			relid;
+	Index		rti;
 	List	   *elements;
-	Node	   *where;
+	List	   *where;
 } ConflictTarget;
 
-/* Compares as infer_arbiter_indexes does, with the index's folded expressions or with those that were written. */
+/* Compares as infer_arbiter_indexes does. */
 static bool
-matches_index(const ConflictTarget *target, Oid table, const HtableIndexDefinition *index, bool as_written)
+matches_folded_index(const ConflictTarget *target, Oid table, const HtableIndexDefinition *index, List *expressions)
 {
 	List	   *inputs = list_copy(index->inputs);
-	List	   *elements = NIL;
-	List	   *wanted = NIL;
-	Node	   *condition;
+	List	   *wanted = (List *) htable_replace_columns_by_inputs((Node *) expressions, target->relid, &inputs);
+	List	   *where = (List *) htable_replace_columns_by_inputs((Node *) target->where, target->relid, &inputs);
+	Expr	   *condition = (Expr *) htable_analyze_folded_expression(table, index->condition, inputs);
+	List	   *found = NIL;
+	ListCell   *lc;
+
+	foreach(lc, index->expressions)
+		found = lappend(found, htable_analyze_folded_expression(table, lfirst(lc), inputs));
+	return list_difference(found, wanted) == NIL && list_difference(wanted, found) == NIL &&
+		predicate_implied_by(make_ands_implicit(canonicalize_qual(condition, false)), where, false);
+}
+
+static char *
+deparse_in_target(const ConflictTarget *target, Node *expression)
+{
+	expression = copyObject(expression);
+	ChangeVarNodes(expression, (int) target->rti, 1, 0);
+	return htable_deparse_index_expression(target->relid, expression);
+}
+
+/* A function may no longer be inlined.  The written SQL is not analyzed, since its names may be another role's now. */
+static bool
+matches_written_index(const ConflictTarget *target, const HtableIndexDefinition *index, const List *expressions)
+{
+	bool		matches = list_length(expressions) == list_length(index->expressions);
+
+	for (int i = 0; i < list_length(expressions) && matches; i++)
+		matches = htable_list_has_name(index->elements,
+									   psprintf("(%s)", deparse_in_target(target, list_nth(expressions, i))));
+	return matches && (index->predicate == NULL ||
+					   strcmp(deparse_in_target(target, (Node *) make_ands_explicit(target->where)),
+							  index->predicate) == 0);
+}
+
+static bool
+matches_index(const ConflictTarget *target, Oid table, const HtableIndexDefinition *index)
+{
+	List	   *columns = NIL;
+	List	   *expressions;
 	ListCell   *lc;
 
 	foreach(lc, index->columns)
-		elements = lappend(elements, makeString(lfirst(lc)));
-	if (list_difference(elements, target->elements) != NIL)
-		return false;
-	foreach(lc, as_written ? index->elements : index->expressions)
+		columns = lappend(columns, makeString(lfirst(lc)));
+	expressions = list_concat_unique(NIL, list_difference(target->elements, columns));
+	foreach(lc, expressions)
 	{
-		if (!as_written)
-			elements = lappend(elements, htable_analyze_folded_expression(table, lfirst(lc), inputs));
-		else if (htable_element_is_expression(lfirst(lc)))
-			elements = lappend(elements, htable_analyze_written_expression(table, lfirst(lc), &inputs));
+		if (IsA(lfirst(lc), String))
+			return false;
 	}
-	foreach(lc, target->elements)
-		wanted = lappend(wanted, IsA(lfirst(lc), String) ? lfirst(lc) :
-						 htable_replace_columns_by_inputs(lfirst(lc), target->relid, &inputs));
-	if (list_difference(elements, wanted) != NIL || list_difference(wanted, elements) != NIL)
+	if (!index->is_unique || index->is_invalid || list_difference(columns, target->elements) != NIL)
 		return false;
-	if (!htable_index_is_computed(index) || index->predicate == NULL)
-		return true;
-	condition = as_written ? htable_analyze_written_expression(table, index->predicate, &inputs) :
-		htable_analyze_folded_expression(table, index->condition, inputs);
-	return predicate_implied_by(make_ands_implicit(canonicalize_qual((Expr *) condition, false)),
-								(List *) htable_replace_columns_by_inputs(target->where, target->relid, &inputs),
-								false);
+	return !htable_index_is_computed(index) ? expressions == NIL :
+		matches_folded_index(target, table, index, expressions) || matches_written_index(target, index, expressions);
 }
 
-/* Returns the names of all matching unique indexes.  The written form matches after a change of a function. */
 static List *
-find_unique_indexes(const HtableUniqueKey *key, const ConflictTarget *target, bool as_written)
+names_of_matching_indexes(const HtableUniqueKey *key, const ConflictTarget *target)
 {
 	List	   *names = NIL;
 	ListCell   *lc;
 
 	foreach(lc, own_indexes_of(key))
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
-
-		if (index->is_unique && !index->is_invalid && matches_index(target, key->only_table, index, as_written))
-			names = lappend(names, pstrdup(index->name));
+		if (matches_index(target, key->only_table, lfirst(lc)))
+			names = lappend(names, pstrdup(((HtableIndexDefinition *) lfirst(lc))->name));
 	}
-	return names != NIL || as_written ? names : find_unique_indexes(key, target, true);
+	return names;
 }
 
 List *
@@ -202,18 +226,18 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 {
 	OnConflictExpr *conflict = root->parse->onConflict;
 	const HtableUniqueKey *key = htable_describe_unique_row_key(relid, has_invalid_partitioned_index(relid));
-	List	   *names;
+	ConflictTarget target = {relid, root->parse->resultRelation,.where = (List *) conflict->arbiterWhere};
 	List	   *indexes = NIL;
 	ListCell   *lc;
 
 	if (key == NULL)
 		return;
 	if (!OidIsValid(conflict->constraint))
-		names = conflict_target_elements(conflict, relid);
-	else if ((names = constraint_column_names(conflict->constraint, relid)) == NIL)
+		target.elements = conflict_target_elements(conflict, relid);
+	else if ((target.elements = constraint_column_names(conflict->constraint, relid)) == NIL)
 		return;
-	if (!htable_unique_key_has_columns(key, names) &&
-		(indexes = find_unique_indexes(key, &(ConflictTarget) {relid, names, conflict->arbiterWhere}, false)) == NIL)
+	if (!htable_unique_key_has_columns(key, target.elements) &&
+		(indexes = names_of_matching_indexes(key, &target)) == NIL)
 		raise_unmatched_conflict_target(key);
 	if (key->obstacle != NULL && indexes == NIL)
 		ereport(ERROR,

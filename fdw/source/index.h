@@ -138,9 +138,11 @@ extern bool htable_row_key_from_index_entry(const HtableIndex *index, const Htab
 
 /* ---- index_expressions.c ---- */
 
-/* Fix the settings that affect the constants and the names in a definition's SQL.  Return a level for AtEOXact_GUC. */
+/* Fixes the settings that affect the constants in a definition's SQL.  Returns the level for AtEOXact_GUC. */
 extern int	htable_use_index_literals(void);
-extern int	htable_use_catalog_path(void);
+
+/* Returns SQL that means the same in any session.  The table has the range table index 1. */
+extern char *htable_deparse_index_expression(Oid relid, Node *expression);
 
 /* Returns the raw parse tree of a definition's predicate or element. */
 extern Node *htable_parse_index_expression(const char *sql);

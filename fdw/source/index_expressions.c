@@ -4,7 +4,8 @@
  *
  * COMMIT and workers compute entries, and an entry must not change while its row stays.  So they run the folded text of
  * the definition (index_ddl/index_folding.c), which has only built-in immutable functions.  It has $n for the n-th
- * input column, and no name of a user's object.  So it survives all DDL but the rename of an enum label that it has.
+ * input column, and no name of a user's object.  So renames and changes of these do not affect it, except those of
+ * the enum labels that it has.
  *
  * A table's owner can put any text into the definition, so each use verifies this.
  */
@@ -24,6 +25,7 @@
 #include "parser/parser.h"
 #include "parser/scanner.h"
 #include "utils/guc.h"
+#include "utils/ruleutils.h"
 #include "utils/syscache.h"
 
 /* Settings besides search_path that change how a definition's text is written or read. */
@@ -64,13 +66,25 @@ htable_use_index_literals(void)
 	return use_settings(literal_settings, lengthof(literal_settings));
 }
 
-int
-htable_use_catalog_path(void)
+static int
+use_catalog_path(void)
 {
 	int			level = NewGUCNestLevel();
 
 	htable_override_setting("search_path", "pg_catalog, pg_temp");
 	return level;
+}
+
+char *
+htable_deparse_index_expression(Oid relid, Node *expression)
+{
+	int			level = use_catalog_path();
+	char	   *text;
+
+	(void) htable_use_index_literals();
+	text = deparse_expression(expression, deparse_context_for(get_rel_name(relid), relid), false, false);
+	AtEOXact_GUC(false, level);
+	return text;
 }
 
 Node *
@@ -169,22 +183,32 @@ is_not_internal_function(Oid function, void *unused)
 		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(function)) != INTERNALlanguageId;
 }
 
+/* Other nodes may check domains or look casts up when they run, as those of SQL/JSON do. */
 static bool
 depends_on_database(Node *node, void *unused)
 {
-	return node != NULL &&
-		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_not_internal_function, NULL) ||
-		 (IsA(node, Const) && htable_contains_type(exprType(node), htable_is_session_type)) ||
-		 expression_tree_walker(node, depends_on_database, NULL));
+	static const NodeTag allowed[] = {
+		T_List, T_Const, T_Param, T_FuncExpr, T_NamedArgExpr, T_OpExpr, T_DistinctExpr, T_NullIfExpr, T_BoolExpr,
+		T_ScalarArrayOpExpr, T_RowCompareExpr, T_NullTest, T_BooleanTest, T_CaseExpr, T_CaseTestExpr, T_CoalesceExpr,
+		T_MinMaxExpr, T_RelabelType, T_CollateExpr, T_CoerceViaIO, T_ArrayCoerceExpr, T_ArrayExpr, T_SubscriptingRef
+	};
+	bool		is_allowed = node == NULL;
+
+	for (int i = 0; i < lengthof(allowed) && !is_allowed; i++)
+		is_allowed = nodeTag(node) == allowed[i];
+	return !is_allowed ||
+		(node != NULL && (check_functions_in_node(node, is_not_internal_function, NULL) ||
+						  (IsA(node, Const) && htable_contains_type(exprType(node), htable_is_session_type)) ||
+						  expression_tree_walker(node, depends_on_database, NULL)));
 }
 
-/* As for a local index, the owner's text runs as the owner.  Without `inputs`, it names the columns. */
+/* As for a local index, the owner's text runs as the owner.  Unless it `is_folded`, it names the columns. */
 static Node *
-analyze(Oid relid, const char *sql, InputColumns *inputs)
+analyze(InputColumns *inputs, const char *sql, bool is_folded)
 {
-	Relation	rel = relation_open(relid, AccessShareLock);
+	Relation	rel = relation_open(inputs->relid, AccessShareLock);
 	ParseState *state = make_parsestate(NULL);
-	int			path_level = htable_use_catalog_path();
+	int			path_level = use_catalog_path();
 	int			level = htable_use_index_literals();
 	Oid			caller;
 	int			security;
@@ -192,9 +216,9 @@ analyze(Oid relid, const char *sql, InputColumns *inputs)
 
 	GetUserIdAndSecContext(&caller, &security);
 	SetUserIdAndSecContext(rel->rd_rel->relowner, security | SECURITY_RESTRICTED_OPERATION);
-	state->p_paramref_hook = inputs != NULL ? resolve_input : NULL;
+	state->p_paramref_hook = is_folded ? resolve_input : NULL;
 	state->p_ref_hook_state = inputs;
-	if (inputs != NULL)
+	if (is_folded)
 		refuse_names_outside_catalog(sql);
 	else
 		addNSItemToQuery(state, addRangeTableEntryForRelation(state, rel, AccessShareLock, NULL, false, true),
@@ -202,28 +226,34 @@ analyze(Oid relid, const char *sql, InputColumns *inputs)
 	relation_close(rel, NoLock);
 	node = transformExpr(state, htable_parse_index_expression(sql), EXPR_KIND_INDEX_EXPRESSION);
 	assign_expr_collations(state, node);
-	if (inputs != NULL && (depends_on_database(node, NULL) || contain_mutable_functions(node)))
+	if (is_folded && (depends_on_database(node, NULL) || contain_mutable_functions(node)))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s has more than built-in immutable functions and plain constants", sql)));
 	/* The bodies of SQL functions were written for the session's syntax. */
-	if (inputs == NULL)
+	if (!is_folded)
 		AtEOXact_GUC(false, level);
 	node = (Node *) expression_planner((Expr *) node);
+	if (!is_folded)
+		node = htable_replace_columns_by_inputs(node, inputs->relid, &inputs->names);
 	AtEOXact_GUC(false, path_level);
 	SetUserIdAndSecContext(caller, security);
 	return node;
 }
 
 Node *
-htable_analyze_written_expression(Oid relid, const char *sql, List **inputs)
+htable_analyze_written_expression(Oid relid, const char *sql, List **names)
 {
-	return htable_replace_columns_by_inputs(analyze(relid, sql, NULL), relid, inputs);
+	InputColumns inputs = {relid, *names};
+	Node	   *folded = analyze(&inputs, sql, false);
+
+	*names = inputs.names;
+	return folded;
 }
 
 Node *
 htable_analyze_folded_expression(Oid relid, const char *sql, List *inputs)
 {
-	return analyze(relid, sql, &(InputColumns) {relid, inputs});
+	return analyze(&(InputColumns) {relid, inputs}, sql, true);
 }
 
 /* ---- evaluation ---- */

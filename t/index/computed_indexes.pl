@@ -181,8 +181,9 @@ subtest 'collations' => sub {
 	$db->do('ALTER COLLATION renamed RENAME TO unicode_case');
 
 	# The database's copy declares the same HBase tables, as a restored dump does.
-	begin_with('a text, b text', 'CREATE UNIQUE INDEX by_case ON t (lower(a))', insert("1, $upper, 'x'"),
-		q{CREATE UNIQUE INDEX by_equality ON t (a) WHERE b IN ('x', 'y')});
+	begin_with('a text, b text, doc jsonb', 'CREATE UNIQUE INDEX by_case ON t (lower(a))', insert("1, $upper, 'x'"),
+		q{CREATE UNIQUE INDEX by_equality ON t (a) WHERE b IN ('x', 'y')},
+		q{CREATE UNIQUE INDEX by_path ON t (a) WHERE doc @? '$ ? (@ like_regex "a" flag "i")'});
 	my $name = 'tap_computed_indexes_copy';
 	my $locale = value($db, 'SELECT datctype FROM pg_database WHERE datname = current_database()') eq 'C'
 		? 'C.UTF-8' : 'C';
@@ -196,9 +197,11 @@ subtest 'collations' => sub {
 	is(state_of($copy, insert("2, $upper")), '55000', 'a copy in another locale is not written');
 	like($copy->errstr, qr/by_case.*collations.*REINDEX/s, '... and asks for REINDEX');
 	$copy->do('REINDEX INDEX by_case');
-	is(state_of($copy, insert("2, $upper")), '23505', '... of only that index');
+	like(messages_of($copy, insert("2, $upper")), qr/by_path.*REINDEX/s, '... also for text inside jsonb');
+	$copy->do('REINDEX INDEX by_path');
+	is(state_of($copy, insert("2, $upper")), '23505', '... but not for equality');
 	$copy->do(q{SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes}
-		. q{ WHERE index_name = 'by_case'});
+		. q{ WHERE index_name IN ('by_case', 'by_path')});
 	$copy->disconnect;
 	$t->{guard}->do("DROP DATABASE $name WITH (FORCE)");
 };
@@ -229,8 +232,21 @@ subtest 'types and functions' => sub {
 	is(state_of($db, 'ALTER TABLE t ALTER p TYPE fewer USING p::text::fewer') =~ /\A(?:0A|42)/, 1,
 		'a type that lacks the label is refused');
 	$db->do(q{BEGIN; CREATE OR REPLACE FUNCTION folded(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT $1'});
-	is(state_of($db, "REINDEX TABLE t; $duplicates[0]"), '', 'REINDEX follows a replaced function');
+	like(said_by("REINDEX TABLE t; $duplicates[0]"), qr/\AWARNING.*changed definitions.*\n\z/,
+		'REINDEX follows a replaced function, with a warning');
 	$db->do('ROLLBACK');
+
+	begin_with('k text, p phase', q{CREATE UNIQUE INDEX ON t (k) WHERE p < 'doing'}, insert(q{1, 'a', 'done'}));
+	$db->do(<<'SQL');
+CREATE TYPE reversed AS ENUM ('done', 'doing', 'todo');
+CREATE CAST (phase AS reversed) WITH INOUT AS ASSIGNMENT;
+ALTER TYPE phase RENAME TO former; ALTER TYPE reversed RENAME TO phase;
+SET LOCAL check_function_bodies = off; SET LOCAL search_path = '';
+ALTER TABLE public.t ALTER p TYPE public.phase;
+ALTER TYPE public.phase RENAME TO reversed; ALTER TYPE public.former RENAME TO phase
+SQL
+	is(state_of($db, insert(q{2, 'a', 'done'})), '23505',
+	'a new order of labels counts, also under the settings of a dump');
 };
 
 subtest 'a key that becomes a bigint' => sub {
@@ -294,6 +310,26 @@ SQL
 	is(value($db, 'SELECT is_called FROM calls'), 0, 'the function has not run');
 };
 
+subtest 'functions run only as the owner, and only while the index is defined' => sub {
+	begin_with('k text, p phase');
+	$db->do(<<"SQL");
+CREATE FUNCTION loud() RETURNS text IMMUTABLE LANGUAGE plpgsql
+	AS 'BEGIN RAISE WARNING ''run by %'', current_user; RETURN ''x''; END';
+CREATE FUNCTION outer_call(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT \$1 || public.loud()';
+CREATE FUNCTION as_json(phase) RETURNS json IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN to_json(public.loud()); END';
+CREATE CAST (phase AS json) WITH FUNCTION as_json;
+ALTER TABLE t OWNER TO $role; CREATE UNIQUE INDEX i ON t (outer_call(k))
+SQL
+	like(said_by('REINDEX TABLE t'), qr/\A(?:WARNING: +run by $role\n)+\z/, 'REINDEX folds as the owner');
+	is(said_by(insert(q{1, 'a'})), '', 'a write runs nothing');
+	unlike(said_by('EXPLAIN ' . insert(q{2, 'a'}) . ' ON CONFLICT (upper(k)) DO NOTHING'), qr/run by/,
+		'nor does a plan');
+	$db->do('REVOKE ALL ON FUNCTION outer_call FROM PUBLIC');
+	unlike(said_by('REINDEX TABLE t'), qr/run by/, 'the privileges of the caller inline nothing');
+	is(state_of($db, 'CREATE UNIQUE INDEX ON t ((JSON_ARRAY(p RETURNING text)))'), '0A000', 'a hidden cast is refused')
+		if $db->{pg_server_version} >= 160_000;
+};
+
 subtest 'rows that another program has written' => sub {
 	$db->do(q{ALTER SERVER hbase OPTIONS (DROP move_layout, DROP mvcc)});
 	my $name = begin_with('code text', 'CREATE UNIQUE INDEX ON t ((code::int))', insert(q{1, '1'}), insert(q{2, '2'}),
@@ -322,7 +358,7 @@ SQL
 };
 
 $db->do(q{SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes}
-	. " ; DROP OWNED BY $role; DROP ROLE $role");
+	. "; DROP OWNED BY $role; DROP ROLE $role");
 $local->disconnect;
 $t->finish;
 done_testing();
