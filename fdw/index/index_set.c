@@ -185,12 +185,15 @@ htable_read_indexed_cells(const HtableIndexSet *set, const rc_bytes *keys, int n
 /* ---- entries ---- */
 
 static void
-raise_bad_entry(const HtableIndexSet *set, rc_bytes key, const HtableBadValue *bad)
+raise_bad_entry(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key, const HtableBadValue *bad)
 {
 	ereport(ERROR,
 			(errcode(bad->sqlerrcode), errmsg_internal("%s", bad->message),
 			 !htable_may_read_key(set->table) ? 0 :
-			 errdetail("The row has the key \"%s\".", htable_show_bytes((const char *) key.data, key.len))));
+			 errdetail("The row has the key \"%s\".", htable_show_bytes((const char *) key.data, key.len)),
+			 bad->sqlerrcode != ERRCODE_PROGRAM_LIMIT_EXCEEDED || index->definition->leading == NIL ? 0 :
+			 errhint("Its entries begin with the columns of its WHERE clause. To leave them out, create it again "
+					 "with \"htable_fdw.enable_leading_columns\" off.")));
 }
 
 /* Replaces each packed cell in `cells` by the indexed element. */
@@ -217,7 +220,7 @@ entry_of_cells(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key
 
 	if (!(take_indexed_elements(index, cells, &bad) &&
 		  htable_own_entry_make(index, set->table, key, cells, &entry, &bad)) && must_exist)
-		raise_bad_entry(set, key, &bad);
+		raise_bad_entry(set, index, key, &bad);
 	return entry;
 }
 
@@ -313,7 +316,7 @@ htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleT
 	}
 	key = htable_key_of_slot(set->table, slot, NULL);
 	if (!htable_own_entry_make(index, set->table, key, cells, &entry, &bad))
-		raise_bad_entry(set, key, &bad);
+		raise_bad_entry(set, index, key, &bad);
 	return entry;
 }
 

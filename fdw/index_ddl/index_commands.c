@@ -195,6 +195,23 @@ show_index_on_parent(Oid parent, IndexStmt *stmt, char *name, const char *sql)
 	ProcessUtility(plan, sql, false, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
 }
 
+/* PostgreSQL takes "(column)" for the column.  A non-unique index keeps such an element, and so stays unbuilt. */
+static void
+name_parenthesized_columns(Oid relid, IndexStmt *stmt)
+{
+	ListCell   *lc;
+
+	foreach(lc, stmt->unique ? stmt->indexParams : NIL)
+	{
+		IndexElem  *element = lfirst(lc);
+
+		if (element->expr == NULL || !IsA(element->expr, Var) || ((Var *) element->expr)->varattno <= 0)
+			continue;
+		element->name = get_attname(relid, ((Var *) element->expr)->varattno, false);
+		element->expr = NULL;
+	}
+}
+
 static void
 create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 {
@@ -209,6 +226,7 @@ create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 	check_table_not_in_use(command, relid);
 	require_exclusive_table(relid, stmt);
 	stmt = transformIndexStmt(relid, stmt, sql);
+	name_parenthesized_columns(relid, stmt);
 	if (contain_mutable_functions(stmt->whereClause))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
 						errmsg("functions in index predicate must be marked IMMUTABLE")));
@@ -239,16 +257,22 @@ create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 
 /* The definition only has the names of its functions, so a change of its meaning must not go unnoticed. */
 static void
-fold_again(Oid relid, HtableIndexDefinition *index)
+fold_again(Oid relid, HtableIndexDefinition *index, bool reports_change)
 {
-	const char *before = htable_index_definitions_write(list_make1(index));
+	HtableIndexDefinition before = *index;
 	const char *obstacle = htable_try_to_fold_index(relid, index);
 
 	if (obstacle != NULL)
+	{
+		/* An input may have another type by now. */
+		(void) htable_index_program_make(relid, index);
+		index->is_collated = true;
 		ereport(WARNING,
 				(errmsg("index \"%s\" keeps the expressions with which it was last built", index->name),
 				 errdetail_internal("%s", obstacle)));
-	else if (strcmp(before, htable_index_definitions_write(list_make1(index))) != 0)
+	}
+	else if (reports_change && strcmp(htable_index_definitions_write(list_make1(&before)),
+									  htable_index_definitions_write(list_make1(index))) != 0)
 		ereport(WARNING, (errmsg("index \"%s\" now uses changed definitions of its functions", index->name)));
 }
 
@@ -264,7 +288,7 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 		HtableIndexDefinition *index = lfirst(lc);
 
 		if (htable_index_is_computed(index))
-			fold_again(relid, index);
+			fold_again(relid, index, strcmp(command->tag, "REINDEX") == 0);
 		htable_notice_unshown_index(htable_parent_over_table(relid), index);
 		htable_index_build(relid, index, command->concurrently);
 	}
@@ -301,20 +325,15 @@ check_unbuilt_indexes_of_column(Oid relid, const char *column)
 	}
 }
 
-/* As for a local index, any ALTER COLUMN TYPE of an input analyzes the expressions again, and needs a new build. */
+/* As for a local index, any ALTER COLUMN TYPE of an input needs a new build. */
 static bool
-fold_again_if_retyped(Oid relid, HtableIndexDefinition *index, const List *columns)
+has_retyped_input(const HtableIndexDefinition *index, const List *columns)
 {
-	ErrorContextCallback context = {error_context_stack, htable_index_error_context, index->name};
-	bool		is_retyped = false;
+	bool		found = false;
 
 	for (int i = 0; i < list_length(columns); i++)
-		is_retyped |= htable_list_has_name(index->inputs, list_nth(columns, i));
-	error_context_stack = &context;
-	if (is_retyped)
-		htable_fold_index(relid, index);
-	error_context_stack = context.previous;
-	return is_retyped;
+		found |= htable_list_has_name(index->inputs, list_nth(columns, i));
+	return found;
 }
 
 void
@@ -341,7 +360,7 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 			check_unbuilt_indexes_of_column(relid, lfirst(lc));
 		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
 		{
-			if (fold_again_if_retyped(relid, lfirst(lc), columns) ||
+			if (has_retyped_input(lfirst(lc), columns) ||
 				(is_verified && !htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL})))
 				rebuild_indexes(&(HtableIndexCommand) {.tag = "ALTER TABLE"}, relid, list_make1(lfirst(lc)));
 		}

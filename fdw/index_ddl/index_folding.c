@@ -213,5 +213,5 @@ htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index)
 		*index = trial.index;
 	else if (htable_sqlstate_must_end_query(error->sqlerrcode))
 		ReThrowError(error);
-	return error != NULL ? psprintf("COMMIT cannot evaluate it: %s.", error->message) : NULL;
+	return error != NULL ? psprintf("Its expressions cannot be stored: %s.", error->message) : NULL;
 }

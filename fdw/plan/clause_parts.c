@@ -173,6 +173,7 @@ shape_of_part(HtableClauseContext *cx, const HtableKeyPart *part, List *cond)
 			return shape;
 		case HTABLE_COND_NULL:
 			shape.fixed = shape.surely_fixed = shape.has_null = true;
+			shape.single = part->has_null_flag;
 			return shape;
 		default:
 			return shape;

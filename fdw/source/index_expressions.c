@@ -294,12 +294,13 @@ evaluate(void *arg)
 {
 	HtableIndexProgram *program = arg;
 	bool		is_null;
+	bool		is_included = DatumGetBool(ExecEvalExpr(program->condition, program->context, &is_null)) && !is_null;
 
-	program->has_values = DatumGetBool(ExecEvalExpr(program->condition, program->context, &is_null)) && !is_null;
-	for (int i = 0; i < list_length(program->expressions) && program->has_values; i++)
+	program->has_values = is_included;
+	for (int i = 0; i < list_length(program->expressions) && is_included; i++)
 	{
 		program->values[i] = ExecEvalExpr(list_nth(program->expressions, i), program->context, &is_null);
-		program->has_values = !is_null;
+		program->has_values &= !is_null;
 	}
 	return true;
 }

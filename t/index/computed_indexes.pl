@@ -92,6 +92,12 @@ subtest 'writes and their messages' => sub {
 	$db->do('RESET ROLE');
 };
 
+subtest 'elements' => sub {
+	begin_with('a text, b text', 'CREATE UNIQUE INDEX ON t (lower(a), (b::int))', insert(q{1, 'a', '1'}));
+	as_local(insert(q{2, NULL, 'x'}), 'CREATE UNIQUE INDEX ON t ((a))',
+		insert(q{2, 'a', '2'}) . ' ON CONFLICT (a) DO NOTHING');
+};
+
 subtest 'ON CONFLICT' => sub {
 	begin_with('k text, email address, p phase, mask bit(8), n int DEFAULT 0',
 		q{CREATE UNIQUE INDEX ON t (k) WHERE p = 'todo'}, q{CREATE UNIQUE INDEX ON t (k) WHERE p IN ('doing', 'done')},
@@ -217,7 +223,7 @@ subtest 'types and functions' => sub {
 		'ALTER FUNCTION folded RENAME TO renamed', q{ALTER TYPE phase ADD VALUE 'new' BEFORE 'doing'},
 		q{CREATE OR REPLACE FUNCTION folded(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT $1'},
 		q{ALTER TYPE phase RENAME VALUE 'doing' TO 'running'; ALTER TYPE phase RENAME VALUE 'running' TO 'doing'},
-		'ALTER TABLE t ALTER k TYPE varchar')
+		'ALTER TABLE t ALTER k TYPE varchar', 'ALTER TYPE phase RENAME TO renamed; ALTER TABLE t ALTER k TYPE varchar')
 	{
 		for my $duplicate (@duplicates)
 		{

@@ -78,6 +78,18 @@ for my $where (q{state <> 'done'}, 'error IS NULL', q{error = ''}, q{doc = '1'},
 	$db->do('DROP INDEX i');
 }
 
+$db->do('SET client_min_messages = error; CREATE INDEX i ON job (at) WHERE is_done IS NULL; RESET client_min_messages');
+$db->do(q{BEGIN; UPDATE job SET is_done = NULL WHERE id > 5; ANALYZE job; COMMIT});
+for my $sql ('SELECT at FROM job WHERE is_done IS NULL ORDER BY at DESC LIMIT 3',
+	'SELECT min(at) FROM job WHERE is_done IS NULL')
+{
+	cmp_ok(examined($sql), '<=', 100, "if most rows are NULL, the index serves the order: $sql");
+}
+is(outcome($db, 'SELECT at FROM job WHERE is_done IS NULL ORDER BY at LIMIT 2'), '6; 7', '... with the right rows');
+like(messages_of($db, q{DROP INDEX i; CREATE INDEX i ON job (at) WHERE error = 'e'}), qr/exceeds.*enable_leading_col/s,
+	'a value that is too long for a leading column names the switch');
+$db->do('DROP INDEX i');
+
 for my $index ('(sent) WHERE sent IS NOT NULL', '(is_open, sent, at) WHERE sent IS NULL AND is_open')
 {
 	like(messages_of($db, "CREATE INDEX i ON job $index"), qr/\ANOTICE/, "$index: no warning");
