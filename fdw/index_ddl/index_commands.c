@@ -257,22 +257,16 @@ create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 
 /* The definition only has the names of its functions, so a change of its meaning must not go unnoticed. */
 static void
-fold_again(Oid relid, HtableIndexDefinition *index, bool reports_change)
+fold_again(Oid relid, HtableIndexDefinition *index)
 {
-	HtableIndexDefinition before = *index;
+	const char *before = htable_index_definitions_write(list_make1(index));
 	const char *obstacle = htable_try_to_fold_index(relid, index);
 
 	if (obstacle != NULL)
-	{
-		/* An input may have another type by now. */
-		(void) htable_index_program_make(relid, index);
-		index->is_collated = true;
 		ereport(WARNING,
 				(errmsg("index \"%s\" keeps the expressions with which it was last built", index->name),
 				 errdetail_internal("%s", obstacle)));
-	}
-	else if (reports_change && strcmp(htable_index_definitions_write(list_make1(&before)),
-									  htable_index_definitions_write(list_make1(index))) != 0)
+	else if (strcmp(before, htable_index_definitions_write(list_make1(index))) != 0)
 		ereport(WARNING, (errmsg("index \"%s\" now uses changed definitions of its functions", index->name)));
 }
 
@@ -288,7 +282,7 @@ rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 		HtableIndexDefinition *index = lfirst(lc);
 
 		if (htable_index_is_computed(index))
-			fold_again(relid, index, strcmp(command->tag, "REINDEX") == 0);
+			fold_again(relid, index);
 		htable_notice_unshown_index(htable_parent_over_table(relid), index);
 		htable_index_build(relid, index, command->concurrently);
 	}
@@ -325,15 +319,32 @@ check_unbuilt_indexes_of_column(Oid relid, const char *column)
 	}
 }
 
-/* As for a local index, any ALTER COLUMN TYPE of an input needs a new build. */
+/*
+ * Folds the written expressions again if an input has got another type or collation, and raises their errors.  The
+ * checksum shows such a change, except among a user's types and among the integers of an 8-byte key.
+ */
 static bool
-has_retyped_input(const HtableIndexDefinition *index, const List *columns)
+fold_again_if_retyped(Oid relid, HtableIndexDefinition *index, const List *altered)
 {
-	bool		found = false;
+	ErrorContextCallback context = {error_context_stack, htable_index_error_context, index->name};
+	const HtableMapping *table = htable_index_is_computed(index) ? htable_mapping_make(relid) : NULL;
+	bool		is_retyped = false;
+	ListCell   *lc;
 
-	for (int i = 0; i < list_length(columns); i++)
-		found |= htable_list_has_name(index->inputs, list_nth(columns, i));
-	return found;
+	foreach(lc, table != NULL ? htable_indexed_columns(table, index) : NIL)
+	{
+		const HtableColumn *column = lfirst(lc);
+
+		is_retyped |= htable_list_has_name(altered, column->name) &&
+			htable_list_has_name(index->inputs, column->name) &&
+			(getBaseType(column->typid) >= FirstGenbkiObjectId || column->kind == HTABLE_COLUMN_KEY ||
+			 htable_make_own_index(table, index, &(const char *) {NULL}) == NULL);
+	}
+	error_context_stack = &context;
+	if (is_retyped)
+		htable_fold_index(relid, index);
+	error_context_stack = context.previous;
+	return is_retyped;
 }
 
 void
@@ -360,7 +371,7 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 			check_unbuilt_indexes_of_column(relid, lfirst(lc));
 		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
 		{
-			if (has_retyped_input(lfirst(lc), columns) ||
+			if (fold_again_if_retyped(relid, lfirst(lc), columns) ||
 				(is_verified && !htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL})))
 				rebuild_indexes(&(HtableIndexCommand) {.tag = "ALTER TABLE"}, relid, list_make1(lfirst(lc)));
 		}

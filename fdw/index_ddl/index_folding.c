@@ -154,8 +154,10 @@ static char *
 fold(Oid relid, HtableIndexDefinition *index, const char *sql)
 {
 	Node	   *folded = htable_analyze_written_expression(relid, sql, &index->inputs);
+	int			level = htable_use_index_results();
 	char	   *text = htable_deparse_index_expression(relid, prepare_for_deparsing(folded, NULL));
 
+	AtEOXact_GUC(false, level);
 	if (!equal(htable_analyze_folded_expression(relid, text, index->inputs), folded))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s needs a type that is not built in, and does not follow from a column", sql)));

@@ -175,10 +175,17 @@ htable_conflict_target_indexes(const ModifyTable *plan)
 static void
 raise_unmatched_conflict_target(const HtableUniqueKey *key)
 {
+	bool		has_computed = false;
+	ListCell   *lc;
+
+	foreach(lc, own_indexes_of(key))
+		has_computed |= htable_index_is_computed(lfirst(lc));
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 			 errmsg("there is no unique or exclusion constraint matching the ON CONFLICT specification"),
-			 errhint(own_indexes_of(key) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." :
+			 errhint(own_indexes_of(key) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." : has_computed ?
+					 "Repeat the elements and the WHERE clause of a unique index, and run REINDEX if one of its "
+					 "functions was replaced. Or name the row key: ON CONFLICT (%s)." :
 					 "Name the columns of a unique index, or those of the row key: ON CONFLICT (%s).",
 					 htable_unique_key_column_list(key))));
 }

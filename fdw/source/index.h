@@ -138,8 +138,9 @@ extern bool htable_row_key_from_index_entry(const HtableIndex *index, const Htab
 
 /* ---- index_expressions.c ---- */
 
-/* Fixes the settings that affect the constants in a definition's SQL.  Returns the level for AtEOXact_GUC. */
+/* Fix the settings that affect a definition's constants, and its results.  Return the level for AtEOXact_GUC. */
 extern int	htable_use_index_literals(void);
+extern int	htable_use_index_results(void);
 
 /* Returns SQL that means the same in any session.  The table has the range table index 1. */
 extern char *htable_deparse_index_expression(Oid relid, Node *expression);

@@ -66,6 +66,12 @@ htable_use_index_literals(void)
 	return use_settings(literal_settings, lengthof(literal_settings));
 }
 
+int
+htable_use_index_results(void)
+{
+	return use_settings(result_settings, lengthof(result_settings));
+}
+
 static int
 use_catalog_path(void)
 {
@@ -308,7 +314,7 @@ evaluate(void *arg)
 bool
 htable_index_program_run(HtableIndexProgram *program, HtableBadValue *bad)
 {
-	int			level = use_settings(result_settings, lengthof(result_settings));
+	int			level = htable_use_index_results();
 	ErrorData  *error = htable_attempt(evaluate, program, false);
 
 	AtEOXact_GUC(false, level);

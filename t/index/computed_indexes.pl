@@ -96,6 +96,9 @@ subtest 'elements' => sub {
 	begin_with('a text, b text', 'CREATE UNIQUE INDEX ON t (lower(a), (b::int))', insert(q{1, 'a', '1'}));
 	as_local(insert(q{2, NULL, 'x'}), 'CREATE UNIQUE INDEX ON t ((a))',
 		insert(q{2, 'a', '2'}) . ' ON CONFLICT (a) DO NOTHING');
+	$db->do(q{ALTER TABLE t ADD at timestamptz; CREATE UNIQUE INDEX ON t (a) WHERE at > '2020-01-01 00:00+00'});
+	is(said_by(q{SET LOCAL TimeZone = 'Asia/Tokyo'; REINDEX TABLE t}), '',
+		'REINDEX sees no change in another time zone');
 };
 
 subtest 'ON CONFLICT' => sub {
@@ -243,6 +246,7 @@ subtest 'types and functions' => sub {
 	$db->do('ROLLBACK');
 
 	begin_with('k text, p phase', q{CREATE UNIQUE INDEX ON t (k) WHERE p < 'doing'}, insert(q{1, 'a', 'done'}));
+	as_local('ALTER TABLE t ALTER p TYPE text');
 	$db->do(<<'SQL');
 CREATE TYPE reversed AS ENUM ('done', 'doing', 'todo');
 CREATE CAST (phase AS reversed) WITH INOUT AS ASSIGNMENT;

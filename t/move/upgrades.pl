@@ -60,7 +60,7 @@ for my $sql (map({"CREATE INDEX $_"} 'ON t (lower("A b") DESC, (doc -> 0), (id +
 }
 is(state_of($db, "CREATE INDEX CONCURRENTLY by_b ON $_.t (upper(b))"), '', "CONCURRENTLY works in $_")
 	for qw(twin public);
-is(state_of($db, 'CREATE UNIQUE INDEX ON t (lower(b))'), '0A000', 'a unique index is never unbuilt');
+is(state_of($db, 'CREATE UNIQUE INDEX ON t (doc)'), '0A000', 'a unique index is never unbuilt');
 $db->do(q{ALTER SERVER hbase OPTIONS (SET unbuilt_indexes 'off')});
 like(error_of('CREATE INDEX ON t (md5(b))'), qr/^0A000 .*OPTIONS \(SET unbuilt_indexes 'on'\)/s,
 	'without consent, a new one is refused');
