@@ -353,7 +353,8 @@ lock_row_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 	for (int i = 0; i < row.n && result != HTABLE_LOCK_NOT_AVAILABLE; i++)
 	{
 		request.row = row.hashes[i];
-		if ((result = htable_locktable_acquire(&request)) == HTABLE_LOCK_ADDED && group->nrows == place)
+		if ((result = htable_locktable_acquire(&request)) == HTABLE_LOCK_ADDED && group != NULL &&
+			group->nrows == place)
 			group->rows[group->nrows++] = row;
 	}
 	return result != HTABLE_LOCK_NOT_AVAILABLE;

@@ -183,7 +183,8 @@ raise_unmatched_conflict_target(const HtableUniqueKey *key)
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 			 errmsg("there is no unique or exclusion constraint matching the ON CONFLICT specification"),
-			 errhint(own_indexes_of(key) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." : has_computed ?
+			 errhint(own_indexes_of(key) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." :
+					 has_computed ?
 					 "Repeat the elements and the WHERE clause of a unique index, and run REINDEX if one of its "
 					 "functions was replaced. Or name the row key: ON CONFLICT (%s)." :
 					 "Name the columns of a unique index, or those of the row key: ON CONFLICT (%s).",
