@@ -7,6 +7,7 @@ with both.  Needs a sandbox; prints TAP.
 from __future__ import annotations
 
 import datetime
+import os
 import re
 from decimal import Decimal
 
@@ -48,7 +49,7 @@ def configure() -> None:
         ALLOWED_HOSTS=["testserver"],
         DATABASES={
             "default": {
-                "ENGINE": "django.db.backends.postgresql",
+                "ENGINE": os.environ.get("TEST_DJANGO_ENGINE", "django.db.backends.postgresql"),
                 "NAME": DATABASE,
                 "OPTIONS": {},
             }

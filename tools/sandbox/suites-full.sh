@@ -37,6 +37,7 @@ exclusive_writes servers,tools        the scripts of writing, with the option "e
 packed           servers,tools        the scripts of moves, indexes, keys and declarations, on packed tables
 mvcc             servers,tools        the twins of declarations, indexes and keys, also in old snapshots
 clients          servers              applications of SQLAlchemy and Django
+django           servers              the backend of clients/django, installed by pip, with the oldest and the newest Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 records          servers              t/full/records.pl on cells that fastavro and Google's Protobuf library write
 duckdb           servers              t/full/duckdb.pl on Parquet files that DuckDB pipes into COPY
@@ -150,6 +151,7 @@ suites_open_full() {
     suite_part mvcc suite_mvcc
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
+    suite_part django suite_django
     suite_part fastavro suite_fastavro
     suite_part records suite_records
     suite_part duckdb suite_duckdb
@@ -233,6 +235,22 @@ suite_python() {
     else
         test_left python 0 1 $((SECONDS - begin))
     fi
+}
+
+# pip builds in the source directory, so it gets a copy.
+suite_django() {
+    local dir log=$LOGS/pip-django.log
+    PYTHONPATH=$ROOT/clients/django suite_python django_backend
+    dir=$(mktemp -d)
+    cp -R "$ROOT/clients/django" "$dir/source"
+    if { /usr/bin/python3 -m venv --system-site-packages "$dir/venv" &&
+        "$dir/venv/bin/python" -m pip install "$dir/source" psycopg; } >"$log" 2>&1 9>&-; then
+        TEST_PYTHON=$dir/venv/bin/python TEST_DJANGO_ENGINE=htable_django tests_queue 1 django_backend django_story
+    else
+        say "pip could not install clients/django; log: $log"
+        test_left django 0 1 0
+    fi
+    rm -rf "$dir"
 }
 
 python_packages_missing() {

@@ -1,0 +1,113 @@
+"""Reports the constraints and indexes that htable_fdw keeps outside PostgreSQL's catalogs.
+
+Django's migrations search for these by their columns, and silently skip one that they do not find.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any
+
+from django.db.backends.utils import CursorWrapper
+from django.db.models import Index
+
+from htable_django import definitions
+
+if TYPE_CHECKING:
+    from django.db.backends.postgresql.introspection import DatabaseIntrospection as Base
+else:
+    Base = object
+
+Constraints = dict[str, dict[str, Any]]
+
+# Django finds a table in this way.  Its parameter is the table's name.
+TABLE = "(SELECT oid FROM pg_catalog.pg_class WHERE relname = %s AND pg_catalog.pg_table_is_visible(oid))"
+
+
+def constraint(columns: list[Any], **properties: Any) -> dict[str, Any]:
+    """Returns an entry of get_constraints()."""
+    return {"columns": columns, "primary_key": False, "unique": False, "foreign_key": None, "check": False,
+            "index": False, "definition": None, "options": None, **properties}
+
+
+def find_view(cursor: CursorWrapper, name: str) -> str | None:
+    """Returns the qualified name of a view of the extension, for a query with parameters; None if there is none."""
+    cursor.execute("""
+        SELECT c.relnamespace::pg_catalog.regnamespace::text
+        FROM pg_catalog.pg_extension JOIN pg_catalog.pg_class c ON c.relnamespace = extnamespace
+        WHERE extname = 'htable_fdw' AND c.relname = %s""", [name])
+    row = cursor.fetchone()
+    return None if row is None else f"{row[0].replace('%', '%%')}.{name}"
+
+
+def foreign_keys(cursor: CursorWrapper, table_name: str) -> Constraints:
+    """Returns the table's foreign keys that have either end in HBase."""
+    view = find_view(cursor, "htable_foreign_keys")
+    if view is None:
+        return {}
+    cursor.execute(f"""
+        SELECT key_name, relname, definition FROM {view} JOIN pg_catalog.pg_class ON oid = referenced_table
+        WHERE referring_table = {TABLE}""", [table_name])
+    found = {}
+    for name, referenced_table, sql in cursor.fetchall():
+        key = definitions.parse_foreign_key(sql)
+        found[name] = constraint(key.columns, foreign_key=(referenced_table, key.referenced_columns[0]))
+    return found
+
+
+def indexes(cursor: CursorWrapper, table_name: str) -> Constraints:
+    """Returns the indexes and unique constraints of a foreign table, or of the one under a parent."""
+    view = find_view(cursor, "htable_indexes")
+    if view is None:
+        return {}
+    cursor.execute(f"""
+        SELECT index_name, is_unique, is_constraint, definition FROM {view}
+        WHERE {TABLE} IN (foreign_table, (
+            SELECT inhparent FROM pg_catalog.pg_inherits JOIN pg_catalog.pg_foreign_table ON ftrelid = inhrelid,
+                pg_catalog.pg_options_to_table(ftoptions)
+            WHERE inhrelid = foreign_table AND option_name = 'added_parent'))
+        AND foreign_table IS NOT NULL""", [table_name])
+    found = {}
+    for name, is_unique, is_constraint, sql in cursor.fetchall():
+        index = definitions.parse_index(sql)
+        is_btree = index.method == "btree"
+        orders = [("DESC" if descending else "ASC") if is_btree else None for descending in index.descending]
+        found[name] = constraint(index.columns[:index.key_count], unique=True) if is_constraint else constraint(
+            [] if index.columns == [None] else index.columns,
+            orders=[] if orders == [None] else orders,
+            unique=is_unique,
+            index=True,
+            type=Index.suffix if is_btree and not name.endswith("_btree") and not index.options else index.method,
+            definition=sql if None in index.columns else None,
+            options=index.options,
+        )
+    return found
+
+
+def row_key(cursor: CursorWrapper, table_name: str) -> Constraints:
+    """Returns the constraint that the row key of a moved table has replaced.  A parent shows its own."""
+    cursor.execute(f"""
+        SELECT option_name, option_value FROM pg_catalog.pg_foreign_table, pg_catalog.pg_options_to_table(ftoptions)
+        WHERE ftrelid = {TABLE}""", [table_name])
+    options = dict(cursor.fetchall())
+    moved = json.loads(options.get("local_definition", "{}")).get("constraint")
+    if moved is None or "index" in moved:
+        return {}
+    key = definitions.names(definitions.split(options["key"]))
+    columns = [key[position - 1] for position in moved["columns"]]
+    return {moved["name"]: constraint(columns, primary_key=moved.get("primary", False), unique=True)}
+
+
+class IntrospectionMixin(Base):  # type: ignore[misc]
+    """Extends the introspection of any backend for PostgreSQL, such as that for PostGIS."""
+
+    def get_constraints(self, cursor: CursorWrapper, table_name: str) -> Constraints:
+        """Returns all constraints and indexes by their names."""
+        return {**row_key(cursor, table_name), **indexes(cursor, table_name), **foreign_keys(cursor, table_name),
+                **super().get_constraints(cursor, table_name)}
+
+    def get_relations(self, cursor: CursorWrapper, table_name: str) -> dict[str, tuple[str, str]]:
+        """Returns the referenced column and table for the first column of each foreign key."""
+        keys = foreign_keys(cursor, table_name).values()
+        return {**{key["columns"][0]: key["foreign_key"][::-1] for key in keys},
+                **super().get_relations(cursor, table_name)}

@@ -1,0 +1,150 @@
+"""django_backend.py - with the backend htable_django, migrations do to moved tables what they do to local ones.
+
+Needs a sandbox, and the backend on Python's path; prints TAP.
+"""
+
+from __future__ import annotations
+
+import itertools
+import os
+from collections.abc import Sequence
+from typing import Any
+
+import django
+from django.conf import settings
+from django.db import DatabaseError, connection, migrations, models, transaction
+from django.db.migrations.state import ProjectState
+
+import pairs
+
+DATABASE = "tap_django_backend"
+SCHEMA = '"ext, 100%s"'
+ODD = "a, (b) USING 'c'"
+counter = itertools.count()
+results: list[bool] = []
+
+
+def check(name: str, found: object, expected: object) -> None:
+    """Prints a line of TAP."""
+    results.append(found == expected)
+    print(f"{'ok' if results[-1] else 'not ok'} {len(results)} - {name}")
+    if not results[-1]:
+        print(f"# found: {found}\n# expected: {expected}")
+
+
+def run(sql: str) -> str:
+    """Runs a statement as a transaction, and returns its SQLSTATE if it fails."""
+    try:
+        with transaction.atomic(), connection.cursor() as cursor:
+            cursor.execute(sql)
+    except DatabaseError as error:
+        return str(getattr(error.__cause__, "sqlstate", None) or error)
+    return "ok"
+
+
+def reset() -> None:
+    """Drops all tables."""
+    assert run("DROP SCHEMA public CASCADE; CREATE SCHEMA public") == "ok"
+
+
+def move(tables: Sequence[str], parents: bool) -> None:
+    """Moves the tables, whose names are quoted if necessary."""
+    for table in tables:
+        name = "'" + table.replace("'", "''") + "'"
+        assert run(f"SELECT {SCHEMA}.htable_move({name}, 'hbase', '{DATABASE}_{next(counter)}')") == "ok"
+        assert not parents or run(f"SELECT {SCHEMA}.htable_add_parent({name})") == "ok"
+
+
+def migrate(state: ProjectState, *operations: Any) -> ProjectState:
+    """Applies the operations as one migration."""
+    migration = migrations.Migration("step", "app")
+    migration.operations = list(operations)
+    with connection.schema_editor() as editor:
+        return migration.apply(state, editor)
+
+
+def author(to: str, **options: Any) -> Any:
+    """Returns a field that refers to a model."""
+    return models.ForeignKey(to, models.CASCADE, **options)
+
+
+def story(moved: Sequence[str], parents: bool) -> list[object]:
+    """Changes each kind of constraint, and returns what the table then accepts."""
+    reset()
+    state = migrate(
+        ProjectState(),
+        *(migrations.CreateModel(name, [("id", models.BigIntegerField(primary_key=True))]) for name in ("old", "new")),
+        migrations.CreateModel("book", [
+            ("id", models.BigIntegerField(primary_key=True)), ("author", author("app.old")),
+            ("code", models.IntegerField(unique=True)), ("shelf", models.IntegerField(db_index=True)),
+        ], options={"unique_together": {("author", "shelf")}}))
+    run("INSERT INTO app_old VALUES (1), (2); INSERT INTO app_new VALUES (1), (3)")
+    run("INSERT INTO app_book (id, author_id, code, shelf) VALUES (1, 1, 1, 1)")
+    move(moved, parents)
+    found: list[object] = []
+    for operation in (migrations.AlterField("book", "author", author("app.new")),
+                      migrations.AlterField("book", "author", author("app.new", db_constraint=False)),
+                      migrations.AlterField("book", "code", models.IntegerField()),
+                      migrations.AlterUniqueTogether("book", set()),
+                      migrations.AlterField("book", "shelf", models.IntegerField())):
+        state = migrate(state, operation)
+        for values in ("2, 2, 2", "3, 2, 2", "9, 2, 2", "1, 1, 2", "1, 2, 1"):
+            found.append(run(f"INSERT INTO app_book (id, author_id, code, shelf) VALUES (2, {values})"))
+            run("DELETE FROM app_book WHERE id = 2")
+        found.append(sorted(describe("app_book")[0]))
+    return found
+
+
+def describe(table: str) -> tuple[dict[str, Any], object]:
+    """Returns the table's constraints, without the text of their definitions, and its relations."""
+    with connection.cursor() as cursor:
+        constraints = connection.introspection.get_constraints(cursor, table)
+        return ({name: {**properties, "definition": properties["definition"] is not None}
+                 for name, properties in constraints.items() if "_not_null" not in name},
+                connection.introspection.get_relations(cursor, table))
+
+
+def odd_tables(moved: Sequence[str], parents: bool) -> object:
+    """Returns the description of a table whose names look like SQL."""
+    reset()
+    assert run(f'''
+        CREATE TABLE "t""{ODD}" ("k""{ODD}" int, b int, PRIMARY KEY (b, "k""{ODD}"));
+        CREATE TABLE "u.{ODD}" (id int PRIMARY KEY, "{ODD}" int, "WHERE" int, "DESC" text, é int,
+            CONSTRAINT "f {ODD}" FOREIGN KEY ("{ODD}", "WHERE") REFERENCES "t""{ODD}" ("k""{ODD}", b),
+            CONSTRAINT "c {ODD}" UNIQUE ("WHERE", é) INCLUDE ("DESC"));
+        CREATE INDEX "USING" ON "u.{ODD}" ("DESC", "{ODD}" DESC) INCLUDE (é) WITH (fillfactor = 50) WHERE "DESC" = ')';
+        CREATE INDEX hashed ON "u.{ODD}" USING hash (é);
+        CREATE INDEX unbuilt ON "u.{ODD}" (upper("DESC"));
+        CREATE UNIQUE INDEX computed ON "u.{ODD}" (("DESC" || ', (') DESC, id)''') == "ok"
+    move(moved, parents)
+    return describe(f"u.{ODD}"), describe(f't"{ODD}')
+
+
+def main() -> int:
+    """Returns the number of failures."""
+    pairs.execute("postgres", f"DROP DATABASE IF EXISTS {DATABASE} WITH (FORCE)", f"CREATE DATABASE {DATABASE}",
+                  f"ALTER DATABASE {DATABASE} SET session_preload_libraries = htable_fdw")
+    settings.configure(DATABASES={"default": {"ENGINE": "htable_django", "NAME": DATABASE}})
+    django.setup()
+    local, local_odd = story([], False), odd_tables([], False)
+    check("without the extension, the migrations remove one constraint after the other",
+          [local.count(state) for state in ("ok", "23503", "23505")], [18, 2, 5])
+    drop_tables = (f"SELECT {SCHEMA}.htable_drop_table('hbase', table_name, true)"
+                   f" FROM {SCHEMA}.htable_list_tables('hbase') WHERE starts_with(table_name, '{DATABASE}_')")
+    pairs.execute(DATABASE, f"CREATE SCHEMA {SCHEMA}", f"CREATE EXTENSION htable_fdw SCHEMA {SCHEMA}",
+                  "CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS"
+                  f" (quorum '{os.environ['HTABLE_QUORUM']}', move_layout 'packed', unbuilt_indexes 'on')",
+                  "CREATE USER MAPPING FOR PUBLIC SERVER hbase", drop_tables)
+    for parents in (False, True):
+        for moved in (["app_book"], ["app_old"], ["app_new"], ["app_old", "app_new", "app_book"]):
+            check(f"migrations after the move of {moved}, parents {parents}", story(moved, parents), local)
+        for moved in ([f'"u.{ODD}"'], [f'"t""{ODD}"']):
+            check(f"introspection after the move of {moved}, parents {parents}", odd_tables(moved, parents), local_odd)
+    reset()
+    pairs.execute(DATABASE, drop_tables)
+    print(f"1..{len(results)}")
+    return results.count(False)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main())
