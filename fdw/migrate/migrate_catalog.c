@@ -83,9 +83,9 @@ htable_migrate_refusal_hint(Oid relid, const char *unless_moved)
 	if (htable_is_copy_of_move(relid))
 		return "That table belongs to a concurrent move, which htable_move_abandon() gives up.";
 	return !htable_table_was_moved_to_hbase(relid) ? unless_moved :
-		"For any change, you can call htable_move_back(), repeat the statement, call htable_move() with a new "
-		"table_name, commit, and drop the former HBase table. That locks the table, and needs room for it in "
-		"PostgreSQL.";
+		psprintf("For any change, you can call htable_move_back(), repeat the statement, call htable_move() with a new "
+				 "table_name, commit, and drop the former HBase table. That locks the table, and needs room for it in "
+				 "PostgreSQL.%s", OidIsValid(htable_added_parent(relid)) ? " " HTABLE_PARENT_HINT : "");
 }
 
 List *

@@ -3,7 +3,7 @@
  *		ALTER TABLE on the primary key of htable_add_parent, which only shows the row key.
  *
  * PostgreSQL refuses to change that key, but its errors speak of partitions that the application has never made.  The
- * errors here replace them, and keep their SQLSTATEs.
+ * errors here replace them, and keep their SQLSTATEs.  For a new type, move/parent_table.c replaces the parent.
  */
 #include "migrate.h"
 
@@ -35,17 +35,24 @@ has_partition_key(Oid parent, List *names)
 															   "AND attnum = partattrs[0] WHERE partrelid = $1"))));
 }
 
-static void
-refuse_new_type(Oid parent, char *column, const Bitmapset *primary_key)
+int
+htable_refusal_of_key_type(const AlterTableStmt *stmt, Oid parent)
 {
-	bool		is_partitioned = has_partition_key(parent, list_make1(makeString(column)));
+	const Bitmapset *primary_key = get_primary_key_attnos(parent, true, &(Oid) {InvalidOid});
+	ListCell   *lc;
 
-	if (is_partitioned || bms_is_member(get_attnum(parent, column) - FirstLowInvalidHeapAttributeNumber, primary_key))
-		ereport(ERROR,
-				(errcode(is_partitioned ? ERRCODE_INVALID_TABLE_DEFINITION : ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("cannot change the type of key column \"%s\" of table \"%s\"", column, get_rel_name(parent)),
-				 errdetail("The table is a parent that htable_add_parent() has put over a foreign table."),
-				 errhint("Call htable_remove_parent(), repeat the statement, and call htable_add_parent() again.")));
+	foreach(lc, stmt->cmds)
+	{
+		const AlterTableCmd *command = lfirst(lc);
+
+		if (command->subtype != AT_AlterColumnType)
+			continue;
+		if (has_partition_key(parent, list_make1(makeString(command->name))))
+			return ERRCODE_INVALID_TABLE_DEFINITION;
+		if (bms_is_member(get_attnum(parent, command->name) - FirstLowInvalidHeapAttributeNumber, primary_key))
+			return ERRCODE_WRONG_OBJECT_TYPE;
+	}
+	return 0;
 }
 
 /* PostgreSQL accepts the key with ONLY, which must not affect other subcommands. */
@@ -67,34 +74,40 @@ add_primary_key(AlterTableStmt *stmt, Oid parent, List *columns)
 						 "copy the rows into a new table.")));
 }
 
-void
-htable_migrate_check_key_of_parent(AlterTableStmt *stmt)
+Oid
+htable_parent_altered_by(AlterTableStmt *stmt)
 {
 	Oid			parent = RangeVarGetRelid(stmt->relation, NoLock, true);
-	Oid			constraint;
-	Bitmapset  *primary_key;
-	ListCell   *lc;
 
 	if (get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE || IsBinaryUpgrade || htable_dump_is_being_restored() ||
 		InSecurityRestrictedOperation() || htable_added_parent(get_default_partition_oid(parent)) != parent ||
 		AlterTableLookupRelation(stmt, AccessShareLock) != parent)
+		return InvalidOid;
+	return parent;
+}
+
+void
+htable_migrate_check_key_of_parent(AlterTableStmt *stmt)
+{
+	Oid			parent = htable_parent_altered_by(stmt);
+	Oid			constraint;
+	ListCell   *lc;
+
+	if (!OidIsValid(parent))
 		return;
-	primary_key = get_primary_key_attnos(parent, true, &constraint);
+	(void) get_primary_key_attnos(parent, true, &constraint);
 	foreach(lc, stmt->cmds)
 	{
 		const AlterTableCmd *command = lfirst(lc);
 		const Constraint *added = command->subtype == AT_AddConstraint ? castNode(Constraint, command->def) : NULL;
 
-		if (command->subtype == AT_AlterColumnType)
-			refuse_new_type(parent, command->name, primary_key);
-		else if (command->subtype == AT_DropConstraint && OidIsValid(constraint) &&
-				 get_relation_constraint_oid(parent, command->name, true) == constraint)
+		if (command->subtype == AT_DropConstraint && OidIsValid(constraint) &&
+			get_relation_constraint_oid(parent, command->name, true) == constraint)
 		{
 			ereport(WARNING,
 					(errmsg("table \"%s\" keeps its row key, which stays unique", get_rel_name(parent)),
 					 errdetail("A new primary key must have the same columns.")));
 			constraint = InvalidOid;
-			primary_key = NULL;
 		}
 		else if (added != NULL && added->contype == CONSTR_PRIMARY && added->keys != NIL && !added->deferrable &&
 				 stmt->relation->inh && !OidIsValid(constraint))

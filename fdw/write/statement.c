@@ -20,14 +20,14 @@
 #include "utils/memutils.h"
 #include "utils/rls.h"
 
-/* RETURNING cannot show what rows do not have; it is tried when they are written. */
+/* RETURNING cannot show what rows do not have; it is tried when they are written.  insert.c handles xmax. */
 static void
 refuse_syscolumns(List *returning, Index relation, const HtableMapping *mapping)
 {
 	Bitmapset  *offsets = NULL;
 
 	pull_varattnos((Node *) returning, relation, &offsets);
-	htable_syscolumns_refuse(offsets, mapping);
+	htable_syscolumns_refuse(bms_del_member(offsets, HTABLE_XMAX_OFFSET), mapping);
 }
 
 List *

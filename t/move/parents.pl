@@ -265,8 +265,8 @@ is_refused('add', 'f', declare(q{id text OPTIONS (column ':key') NOT NULL}) . ";
 	[ 'view public.v', 'CREATE VIEW v AS SELECT f FROM f' ],
 	[ 'view public.v', q{CREATE VIEW v AS SELECT id FROM f WHERE tableoid = 'f'::regclass} ],
 	[ 'view v', 'CREATE TEMP VIEW v AS TABLE f' ], [ 'view public.v', 'RESET ROLE; CREATE VIEW v AS TABLE f' ],
-	[ 'function public.g', q{CREATE FUNCTION g(f) RETURNS int RETURN 1} ],
-	[ 'function public.g', q{CREATE FUNCTION g() RETURNS bigint RETURN (SELECT count(*) FROM f)} ],
+	[ 'function public.g', q{CREATE FUNCTION g(f) RETURNS int RETURN 1; CREATE VIEW v AS SELECT g(NULL)} ],
+	[ 'function public.g', q{CREATE FUNCTION g() RETURNS bigint RETURN (SELECT count(*) FROM ONLY f)} ],
 	[ 'children', 'CREATE TABLE child () INHERITS (f)' ],
 	[ 'NOT VALID', q{ALTER TABLE f ADD CHECK (v > '') NOT VALID} ],
 	[ 'has granted', "GRANT SELECT ON f TO $reader WITH GRANT OPTION; SET LOCAL ROLE $reader;"
