@@ -97,7 +97,7 @@ for (   q{ALTER TABLE small OPTIONS (DROP exclusive)}, q{ALTER TABLE small OPTIO
 	map({"SET LOCAL htable_fdw.write_mode = '$_'; INSERT INTO small VALUES ('x')"} qw(through bulk)),
 	q{DROP INDEX ab; SET LOCAL htable_fdw.write_mode = 'through'; INSERT INTO small VALUES ('x')},
 	map({"CREATE INDEX ON small $_"} '(lower(b))', 'USING brin (a)', '(at)'),
-	map({"CREATE UNIQUE INDEX $_"} 'ON small (a) WHERE a > 0', 'ON small (a) NULLS NOT DISTINCT'),
+	'CREATE UNIQUE INDEX ON small (a) NULLS NOT DISTINCT',
 	'ALTER TABLE small ADD UNIQUE (a) DEFERRABLE', 'ALTER TABLE small ADD i interval UNIQUE')
 {
 	is(state_of($db, $_) . ($db->errstr =~ /DETAIL.*HINT/s ? '' : ' without a remedy'), '0A000', "refused: $_");
