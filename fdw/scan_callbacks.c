@@ -10,6 +10,7 @@
 #include "fdw/files/files.h"
 #include "fdw/import/import.h"
 #include "fdw/journal/journal.h"
+#include "fdw/redo/backup_log.h"
 #include "fdw/source/row_marks.h"
 
 static bool
@@ -100,6 +101,7 @@ htable_dispatch_begin(ForeignScanState *node, int eflags)
 		htableBeginForeignScan(node, eflags);
 		if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
 			return;
+		htable_fence_statement(((HtableScan *) node->fdw_state)->desc.mapping, false);
 		htable_journal_before_read(((HtableScan *) node->fdw_state)->desc.mapping);
 		htable_growth_check_plan(&((HtableScan *) node->fdw_state)->desc);
 	}

@@ -58,9 +58,9 @@ htable_backup_group_events(const List *events)
 	{
 		HtableBackupEvent *event = lfirst(lc);
 
-		if (event->kind > HTABLE_EVENT_END)
+		if (!htable_event_kinds[event->kind].belongs_to_backup)
 			survey->changes = lappend(survey->changes, event);
-		else if (event->kind <= HTABLE_EVENT_MOVE)
+		else if (htable_event_kinds[event->kind].begins_backup)
 		{
 			survey->backups = lappend(survey->backups, last = palloc0_object(HtableBackup));
 			last->start = event;

@@ -153,7 +153,7 @@ has_identity(Oid relid, HtableBackupIdentity wanted)
 		present.cluster == wanted.cluster && present.name_hash == wanted.name_hash;
 }
 
-/* The move is the only writer of its table. */
+/* Unlike a backup, this waits for no running COMMIT, since only the move itself can write the table so far. */
 bool
 htable_backup_add_moved_table(Oid relid)
 {

@@ -52,7 +52,7 @@ static struct
 	int64		nrows;
 	int64		rows_per_range;
 	bool		is_small;		/* The COMMIT is one batch. */
-	bool		has_local_changes;
+	bool		had_xid;		/* The transaction had an ID before COMMIT, so it may have changed local tables. */
 	StringInfoData piece;		/* The items of the next piece.  After the commit record it holds one item. */
 	HtableTempFile *copy;
 	List	   *items;			/* StoredItems */
@@ -60,7 +60,7 @@ static struct
 	/* What htable_redo_before_commit prepares. */
 	bool		sends_together;
 	HtableRedoSender *sender;
-	HtableRedoMark mark;
+	HtableTupleChange mark;
 	HtableRedoSlot *slot;
 }			running;
 
@@ -73,7 +73,7 @@ htable_redo_begin(int64 rows, bool is_small)
 	MemoryContext caller;
 
 	running.is_small = is_small;
-	running.has_local_changes = TransactionIdIsValid(GetTopTransactionIdIfAny());
+	running.had_xid = TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if ((running.table = htable_redo_open(RowExclusiveLock)) == NULL)
 		return false;
 	(void) htable_redo_require_shared();
@@ -82,7 +82,7 @@ htable_redo_begin(int64 rows, bool is_small)
 	running.row_context = AllocSetContextCreate(running.context, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
 	running.entry.head = (HtableRedoHead) {
 		U64FromFullTransactionId(GetTopFullTransactionId()), htable_instant_now(), GetSystemIdentifier(), MyDatabaseId,
-		GetUserId(),.unsent = -1,.format = HTABLE_REDO_FORMAT,.has_local_changes = running.has_local_changes,
+		GetUserId(),.unsent = -1,.format = HTABLE_REDO_FORMAT,.standby_readers_wait = running.had_xid,
 		.awaits_standby = synchronous_commit > SYNCHRONOUS_COMMIT_LOCAL_FLUSH
 	};
 	/* Each further table needs a range of its own, so a large COMMIT plans with half of them. */
@@ -231,7 +231,7 @@ choose_to_send_together(void)
 
 	running.sends_together = htable_enable_commit_overlap && running.is_small && n > 1 && n <= MAX_ITEMS_IN_FLIGHT &&
 		htable_temp_length(running.copy) <= MAX_BYTES_IN_FLIGHT;
-	running.entry.head.has_local_changes |= running.sends_together;
+	running.entry.head.standby_readers_wait |= running.sends_together;
 	for (int i = 0; running.sends_together && i < n - 1; i++)
 	{
 		StoredItem *stored = list_nth(running.items, i);
@@ -255,7 +255,7 @@ htable_redo_before_commit(void)
 		store_piece();
 		running.sender = htable_redo_sender(head, palloc0_object(HtableRedoRest));
 		running.sender->rest->keys = &running.entry.keys;
-		running.mark = htable_redo_prepare_mark(running.table, &running.entry.tid);
+		running.mark = htable_prepare_tuple_change(running.table, &running.entry.tid);
 		(void) htable_redo_lock(head->id, true);
 		if (htable_pending_total_rows() <= htable_max_rows_locked_by_commit())
 			htable_rowlock_show_rows_of_commit(head->id);
@@ -367,7 +367,7 @@ abandon(int first, const char *reason, bool has_tried_all)
 
 /*
  * Releases the lock by which PostgreSQL orders notifications, since the commit record is written.  Returns whether
- * the transaction had it, which nothing shows before.
+ * the transaction had it.  That is the only sign of a NOTIFY, and PostgreSQL takes it after the pre-commit callbacks.
  */
 static bool
 release_notify_lock(void)
@@ -389,8 +389,7 @@ send_entry(void)
 	 * A busy listener can get a notification at once.  Its queries wait for the rows, as after a local change.  So do
 	 * those whose snapshot sees this transaction, and therefore ignores its images.
 	 */
-	running.slot->has_local_changes = release_notify_lock() || running.has_local_changes ||
-		htable_transaction_keeps_images();
+	running.slot->readers_wait = release_notify_lock() || running.had_xid || htable_transaction_keeps_images();
 	if (!htable_commit_record_is_durable())
 	{
 		abandon(0, why.message, false);

@@ -76,7 +76,10 @@ htable_drop_unused_indexes_of(HtableConnection *connection, const char *table_na
 	}
 }
 
-/* A dump that is restored in place loses the record of backups.  Then the present tables are the only evidence. */
+/*
+ * Could another database use tables of the same origin?  A database that was replaced by its own dump no longer knows
+ * that it had backups, so HBase is also asked whether a restore has created one of its indexed tables.
+ */
 static bool
 may_have_copy_or_original(HtableConnection *connection)
 {

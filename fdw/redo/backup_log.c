@@ -40,7 +40,7 @@ place_gap(Relation base, HtableBackupEvent *gap)
 	{
 		const HtableBackupEvent *event = lfirst(lc);
 
-		if (event->kind <= HTABLE_EVENT_MOVE)
+		if (htable_event_kinds[event->kind].begins_backup)
 			is_open = false;
 		else if (event->kind == HTABLE_EVENT_GAP)
 			is_open |= event->table_name == NULL ||

@@ -65,8 +65,16 @@ static const struct
 	}},
 };
 
-/* The stored names of HtableEventKind. */
-static const char *const kind_names[] = {"backup", "move", "snapshot", "end", "attempt", "gap", "truncate", "clone"};
+const HtableEventProperties htable_event_kinds[] = {
+	[HTABLE_EVENT_BACKUP] = {"backup",.belongs_to_backup = true,.begins_backup = true},
+	[HTABLE_EVENT_MOVE] = {"move",.belongs_to_backup = true,.begins_backup = true},
+	[HTABLE_EVENT_SNAPSHOT] = {"snapshot",.belongs_to_backup = true},
+	[HTABLE_EVENT_END] = {"end",.belongs_to_backup = true},
+	[HTABLE_EVENT_ATTEMPT] = {"attempt"},
+	[HTABLE_EVENT_GAP] = {"gap"},
+	[HTABLE_EVENT_TRUNCATE] = {"truncate"},
+	[HTABLE_EVENT_CLONE] = {"clone"}
+};
 
 /* ---- definitions ---- */
 
@@ -380,13 +388,13 @@ void
 htable_event_insert(Relation base, HtableBackupEvent *event, bool survives_abort)
 {
 	Row			row = {{
-			CStringGetTextDatum(kind_names[event->kind]), Int16GetDatum(HTABLE_BACKUP_FORMAT),
+			CStringGetTextDatum(htable_event_kinds[event->kind].name), Int16GetDatum(HTABLE_BACKUP_FORMAT),
 			Int32GetDatum(event->position.epoch), LSNGetDatum(event->position.lsn),
 			TimestampTzGetDatum(event->logged_at = GetCurrentTimestamp()), TimestampTzGetDatum(event->expires_at),
 			TimestampTzGetDatum(event->keeps_log_until), UInt64GetDatum(event->cluster)
 	}};
 
-	Assert((event->backup != NULL) == (event->kind <= HTABLE_EVENT_END));
+	Assert((event->backup != NULL) == htable_event_kinds[event->kind].belongs_to_backup);
 	Assert((event->snapshot != NULL) == (event->kind == HTABLE_EVENT_SNAPSHOT));
 	row.nulls[BASE_EXPIRES_AT] = event->expires_at == 0;
 	row.nulls[BASE_KEEPS_LOG_UNTIL] = event->keeps_log_until == 0;
@@ -408,10 +416,11 @@ kind_of_row(const Row *row)
 {
 	const char *name = get_text(row, BASE_KIND, false);
 
-	for (int kind = 0; name != NULL && kind < lengthof(kind_names); kind++)
+	for (int kind = 0; name != NULL && kind < lengthof(htable_event_kinds); kind++)
 	{
-		if (strcmp(name, kind_names[kind]) == 0 && DatumGetInt16(row->values[BASE_FORMAT]) == HTABLE_BACKUP_FORMAT &&
-			(kind > HTABLE_EVENT_END || !row->nulls[BASE_BACKUP]) &&
+		if (strcmp(name, htable_event_kinds[kind].name) == 0 &&
+			DatumGetInt16(row->values[BASE_FORMAT]) == HTABLE_BACKUP_FORMAT &&
+			(!htable_event_kinds[kind].belongs_to_backup || !row->nulls[BASE_BACKUP]) &&
 			(kind != HTABLE_EVENT_SNAPSHOT ||
 			 !(row->nulls[BASE_SERVER_NAME] || row->nulls[BASE_TABLE_NAME] || row->nulls[BASE_SNAPSHOT])))
 			return kind;

@@ -158,7 +158,7 @@ replay_pieces(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *e
 				reported = failure;
 		} while (items.len > 0);
 		if (reported == NULL && replay->is_last_pass)
-			htable_redo_mark(htable_redo_prepare_mark(table, &entry->tid), left - 1, NULL);
+			htable_redo_mark(htable_prepare_tuple_change(table, &entry->tid), left - 1, NULL);
 		MemoryContextReset(CurrentMemoryContext);
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
@@ -186,7 +186,7 @@ send_rest(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *entry
 		return;
 	replay->error = htable_attempt(raise_table_failure, failure, false);
 	if (keys != NULL)
-		htable_redo_mark(htable_redo_prepare_mark(table, &entry->tid), entry->head.unsent, keys);
+		htable_redo_mark(htable_prepare_tuple_change(table, &entry->tid), entry->head.unsent, keys);
 	htable_redo_record_failure(replay->id, replay->error->sqlerrcode, htable_redo_error_text(replay->error),
 							   rest.nrefused == rest.nrows ? now + pause : 0, keys);
 }
@@ -245,7 +245,7 @@ end_entry(HtableRedoReplay *replay, bool sends)
 	if (is_unsent && sends)
 		send_rest(replay, table, entry);
 	else if (is_unsent)
-		htable_redo_mark(htable_redo_prepare_mark(table, &entry->tid), 0, NULL);
+		htable_redo_mark(htable_prepare_tuple_change(table, &entry->tid), 0, NULL);
 	error_context_stack = context.previous;
 	if (replay->error == NULL && htable_redo_shared() != NULL &&
 		(entry == NULL || htable_redo_obstacle(&entry->head) == NULL))

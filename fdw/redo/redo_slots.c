@@ -219,7 +219,7 @@ htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned, 
 		if (!pg_atomic_compare_exchange_u64(&slot->id, &(uint64) {SLOT_IS_FREE}, SLOT_IS_CLAIMED))
 			continue;
 		slot->database = MyDatabaseId;
-		slot->has_local_changes = true;
+		slot->readers_wait = true;
 		slot->is_abandoned = is_abandoned;
 		slot->keys = *keys;
 		statuses[i].inherited_id = is_inherited ? id : 0;

@@ -4,6 +4,7 @@
  */
 #include "unplanned.h"
 #include "fdw/phoenix/phoenix.h"
+#include "fdw/redo/backup_log.h"
 
 #include "utils/memutils.h"
 
@@ -83,6 +84,7 @@ htable_unplanned_open(HtableDecoder *decoder, Oid userid, const char *action, in
 	table->fetch = (HtableFetch) {table->connection, mapping->table_name, &table->stats};
 	htable_at_reset(context, cancel_fetch, &table->fetch);
 	htable_check_table_is_readable(table->connection, mapping, &decoder->as_of, waived);
+	htable_fence_statement(mapping, false);
 	htable_before_unplanned_read(mapping);
 	table->read.ranges = htable_fetch_ranges(htable_ranges_prefix(mapping->key_prefix));
 	table->read.nranges = 1;
