@@ -175,7 +175,8 @@ is(outcome($db, 'SELECT id FROM kept WHERE sold = 3 OR sold IS NULL'), '2; 3; 4'
 $t->htool("drop-snapshot\t" . stored('book'));
 $db->do('SET client_min_messages = notice');
 
-$db->do(q{BEGIN; INSERT INTO page (id) SELECT generate_series(2001, 12000); COMMIT; BEGIN; UPDATE page SET n = 0});
+$db->do('BEGIN; INSERT INTO page (id) SELECT generate_series(2001, 12000); COMMIT;'
+	. ' BEGIN; SET LOCAL htable_fdw.shared_row_locks = 0; UPDATE page SET n = 0');
 $other->do(q{UPDATE page SET short = 't' WHERE id = 11990});
 like(messages_of($db, 'COMMIT'), qr/concurrent update.*batches of 5000 rows/s, 'a backfill without locks gets a hint');
 
