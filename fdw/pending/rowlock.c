@@ -331,7 +331,7 @@ htable_errhint_for_conflict(void)
 {
 	return !allowance.was_exceeded ? errhint("The transaction may succeed if it is run again.") :
 		errhint("The transaction has changed more rows than it can lock, so others have not waited for it. "
-				"Change the rows in batches of 5000, or raise \"htable_fdw.shared_row_locks\".");
+				"Change them in batches of 5000 rows, or raise \"htable_fdw.shared_row_locks\".");
 }
 
 /* ---- locking ---- */
