@@ -81,7 +81,11 @@ LANGUAGE sql STRICT STABLE SET search_path = pg_catalog, pg_temp AS $$
            -- A function is defined anew if nothing needs it, and the table's owner can restore all its properties.
            UNION ALL SELECT p.tableoid, p.oid FROM pg_proc p JOIN pg_language l ON l.oid = prolang
                       WHERE p.oid = objid AND proowner = s.relowner AND prokind IN ('f', 'p') AND refobjsubid >= 0
-                        AND CASE WHEN prokind <> 'a' THEN strpos(pg_get_functiondef(p.oid), 'ONLY ' || source) = 0 END
+                        AND CASE WHEN prokind <> 'a' THEN pg_get_functiondef(p.oid) !~* format(
+                              E'\\mONLY[\\s(]+([^\\s.]+[.])?"?%s\\M', regexp_replace(s.relname, E'\\W', '.', 'g')) END
+                        AND NOT EXISTS (SELECT FROM unnest(proconfig) c, split_part(c, '=', 1) AS parameter
+                                         WHERE NOT has_parameter_privilege(proowner, parameter, 'SET') AND NOT EXISTS (
+                                           SELECT FROM pg_settings WHERE name = parameter AND context = 'user'))
                         AND part.id IN (s.oid, y.oid, y.typarray) AND pronamespace <> pg_my_temp_schema()
                         AND has_schema_privilege(proowner, pronamespace, 'CREATE')
                         AND has_language_privilege(proowner, prolang, 'USAGE')

@@ -267,7 +267,8 @@ fold_again(Oid relid, HtableIndexDefinition *index)
 				(errmsg("index \"%s\" keeps the expressions with which it was last built", index->name),
 				 errdetail_internal("%s", obstacle)));
 	else if (strcmp(before, htable_index_definitions_write(list_make1(index))) != 0)
-		ereport(WARNING, (errmsg("index \"%s\" now uses changed definitions of its functions", index->name)));
+		ereport(WARNING,
+				(errmsg("index \"%s\" now uses changed definitions of its functions or columns", index->name)));
 }
 
 static void

@@ -155,8 +155,13 @@ fold(Oid relid, HtableIndexDefinition *index, const char *sql)
 {
 	Node	   *folded = htable_analyze_written_expression(relid, sql, &index->inputs);
 	int			level = htable_use_index_results();
-	char	   *text = htable_deparse_index_expression(relid, prepare_for_deparsing(folded, NULL));
+	Node	   *prepared = prepare_for_deparsing(folded, NULL);
+	char	   *text;
 
+	/* An inlined function may end in a cast to its result type, which nothing else would restore. */
+	if (IsA(prepared, FuncExpr) && ((FuncExpr *) prepared)->funcformat == COERCE_IMPLICIT_CAST)
+		((FuncExpr *) prepared)->funcformat = COERCE_EXPLICIT_CAST;
+	text = htable_deparse_index_expression(relid, prepared);
 	AtEOXact_GUC(false, level);
 	if (!equal(htable_analyze_folded_expression(relid, text, index->inputs), folded))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

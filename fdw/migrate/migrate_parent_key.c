@@ -80,10 +80,10 @@ htable_parent_altered_by(AlterTableStmt *stmt)
 	Oid			parent = RangeVarGetRelid(stmt->relation, NoLock, true);
 
 	if (get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE || IsBinaryUpgrade || htable_dump_is_being_restored() ||
-		InSecurityRestrictedOperation() || htable_added_parent(get_default_partition_oid(parent)) != parent ||
-		AlterTableLookupRelation(stmt, AccessShareLock) != parent)
+		InSecurityRestrictedOperation() || htable_added_parent(get_default_partition_oid(parent)) != parent)
 		return InvalidOid;
-	return parent;
+	/* Another session may replace the parent while this one waits. */
+	return AlterTableLookupRelation(stmt, AccessShareLock) == parent ? parent : htable_parent_altered_by(stmt);
 }
 
 void

@@ -120,6 +120,8 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 
 	if (!htable_enable_blind_upsert)
 		return "\"htable_fdw.enable_blind_upsert\" is off.";
+	if (modify->insert->with_xmax != NULL)
+		return "RETURNING shows xmax.";
 	if (modify->mapping->own_indexes != NIL)
 		return "The table has an index.";
 	if (htable_first_updater_wins(modify->mapping))

@@ -101,6 +101,12 @@ subtest 'elements' => sub {
 		'REINDEX sees no change in another time zone');
 };
 
+subtest 'a function that casts its result' => sub {
+	$db->do('CREATE FUNCTION public.third(bigint) RETURNS int IMMUTABLE RETURN $1 % 3');
+	begin_with('k bigint', 'CREATE UNIQUE INDEX ON t (third(k))', insert('1, 1'));
+	is(state_of($db, insert('2, 4')) . state_of($db, insert('3, 2')), '23505', 'only an equal result is a duplicate');
+};
+
 subtest 'ON CONFLICT' => sub {
 	begin_with('k text, email address, p phase, mask bit(8), n int DEFAULT 0',
 		q{CREATE UNIQUE INDEX ON t (k) WHERE p = 'todo'}, q{CREATE UNIQUE INDEX ON t (k) WHERE p IN ('doing', 'done')},

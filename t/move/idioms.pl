@@ -59,6 +59,8 @@ subtest 'RETURNING xmax' => sub {
 	my $upsert = 'INSERT INTO blind VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = excluded.n RETURNING xmax = 0';
 	$db->do(q{ALTER FOREIGN TABLE blind OPTIONS (mvcc 'off')});
 	is(outcome($db, $upsert) . outcome($db, $upsert), '10', 'an upsert that would not read its row does so');
+	like(said_by("SET LOCAL htable_fdw.write_mode = through; $upsert"), qr/ERROR.*RETURNING shows xmax/s,
+		'... which mode "through" cannot');
 	$db->do(q{ALTER FOREIGN TABLE blind OPTIONS (insert_mode 'upsert')});
 	is(state_of($db, 'INSERT INTO blind VALUES (1, 1) RETURNING xmax'), '0A000', 'upsert mode cannot tell');
 };
@@ -91,6 +93,8 @@ SQL
 		'ALTER FUNCTION label LEAKPROOF', "SET LOCAL ROLE $user; GRANT ALL ON FUNCTION take TO PUBLIC; RESET ROLE",
 		"SET LOCAL ROLE $owner; CREATE FUNCTION own() RETURNS int BEGIN ATOMIC SELECT id FROM ONLY job; END;"
 		. ' RESET ROLE',
+		"SET LOCAL ROLE $owner; CREATE FUNCTION own() RETURNS job LANGUAGE sql AS 'table only job'; RESET ROLE",
+		"ALTER FUNCTION label SET app.tenant = 'x'",
 		"SET LOCAL ROLE $owner; CREATE AGGREGATE jobs(job) (sfunc = array_append, stype = job[]); RESET ROLE")
 	{
 		like(messages_of($db, "$obstacle; SELECT htable_add_parent('job')"), qr/cannot carry over function/, $obstacle);
@@ -108,6 +112,9 @@ GRANT SELECT ON post TO $user; @{[ move('post', 'tag') ]};
 SELECT htable_add_parent('post', 'stored_post'), htable_add_parent('tag');
 ALTER TABLE post RENAME CONSTRAINT post_pkey TO post_key; COMMENT ON CONSTRAINT post_key ON post IS 'key';
 CREATE INDEX only_shown ON ONLY post (title); COMMENT ON INDEX only_shown IS 'shown';
+ALTER TABLE post REPLICA IDENTITY FULL; COMMENT ON FOREIGN TABLE stored_post IS 'stored';
+ALTER TABLE ONLY post ALTER n SET STATISTICS 500, ALTER n SET (n_distinct_inherited = 7);
+GRANT DELETE, UPDATE (n) ON stored_post TO $user WITH GRANT OPTION; GRANT SELECT ON stored_post TO PUBLIC;
 CREATE FUNCTION posts() RETURNS SETOF post LANGUAGE sql AS 'TABLE post'
 SQL
 	my $schema = sub { join '', sort map { s/integer|bigint|RI_htable_\w+//gr } @{ dump_of($t, '--schema-only') } };
@@ -115,6 +122,10 @@ SQL
 	my $widen = 'ALTER TABLE post ALTER id TYPE bigint USING id::bigint';
 	$db->do("BEGIN; $widen; ROLLBACK");
 	is(state_of($db, 'INSERT INTO post VALUES (5000000000)'), '22003', 'ROLLBACK undoes it');
+	is(state_of($db, "$widen, $_"), '42P16', "... and $_ needs a statement of its own")
+		for 'DROP CONSTRAINT IF EXISTS post_key', 'DROP n';
+	like(said_by('CREATE TRIGGER own BEFORE UPDATE ON stored_post FOR EACH ROW EXECUTE FUNCTION'
+		. " suppress_redundant_updates_trigger(); $widen"), qr/Trigger "own"/, 'no trigger passes to the parent');
 	is(said_by($widen), '', 'an 8-byte key widens');
 	is($schema->(), $before, '... and nothing else changes');
 	is(outcome($db, q{INSERT INTO post VALUES (5000000000), (DEFAULT); INSERT INTO vote VALUES (5000000000);}
