@@ -247,8 +247,8 @@ check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md doc
 		DROP OWNED BY analyst; DROP ROLE analyst} });
 run_htool('people', "$root/examples/data", 'people');
 $t->htool(map { "drop\t$_" } @{ $CREATES{moving} });
-check_session('the README, then the guide to moving', 'README', map { blocks_as_written($_) }
-	qw(README.md docs/guide/moving.md));
+check_session('the README, then the guide to moving', 'README', blocks_as_written('README.md'),
+	steps_of('moving', blocks_of('docs/guide/moving.md')));
 check_page($_) for sort @pages;
 
 $pg->finish;
