@@ -65,6 +65,8 @@ $pg->run(qq{SELECT htable_create_table('hbase', '$shared', '"d"')},
 is_deeply(omissions(), [ 'cells: COMMIT is not atomic', 'cells: not packed, so no snapshots',
 	'database: no budget for shared tables', 'database: no recent backup', 'database: not preloaded',
 	'packed: no snapshots', 'shared: ROLLBACK undoes nothing', 'shared: no statistics' ], 'each omission is named');
+# New regions can cause retries.
+$pg->run('SELECT htable_stat_reset()');
 is(raised(), 'no backup', 'a database that never had a backup raises that alert');
 
 # ---- the remedies ----
@@ -75,7 +77,7 @@ $pg->run('DROP FOREIGN TABLE cells', q{ALTER SERVER hbase OPTIONS (ADD write_mod
 $pg->db->disconnect;
 $pg->stop;
 $pg->start;
-$pg->run(q{CALL htable_backup(ttl => '14 days')}, 'UPDATE packed SET n = 2');
+$pg->run(q{CALL htable_backup(ttl => '14 days')}, 'SELECT htable_stat_reset()', 'UPDATE packed SET n = 2');
 is_deeply(omissions(), [], 'a complete set-up lacks nothing');
 is(scalar rows_of($alerts{$_}), 0, "... and does not raise the alert \"$_\"") for sort keys %alerts;
 ok(scalar rows_of($statistics), 'the statistics show the region server');
@@ -99,7 +101,11 @@ like(raised('staging'), qr/\bfence\b/, 'a copy raises "fence"');
 $pg->run(q{ALTER FOREIGN TABLE packed OPTIONS (ADD mvcc 'off')});
 is_deeply(omissions(), ['packed: no snapshots'], "a table's option overrides the server's");
 $pg->run('SET client_min_messages = error', q{SET htable_fdw.write_mode = 'through'}, 'UPDATE packed SET n = 4');
-is(raised(), 'no backup', 'a gap raises "no backup"');
+like(raised(), qr/no backup/, 'a gap raises "no backup"');
+
+$pg->run(q{ALTER FOREIGN TABLE shared OPTIONS (SET family 'absent')});
+$pg->refusal('TABLE shared');
+like(raised(), qr/failed RPCs/, 'a scan that HBase refuses raises "failed RPCs"');
 
 $pg->run(q{SELECT htable_drop_snapshot('hbase', snapshot)}
 	. ' FROM (SELECT DISTINCT snapshot FROM htable_backup.base WHERE snapshot IS NOT NULL) AS taken');
