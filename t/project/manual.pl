@@ -45,7 +45,8 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'],
 	import => [qw(shop trip)], pushdown => ['sale'], tables => [qw(visitor reading point trace)],
 	transactions => ['stock'], writes => ['person']);
-my %CREATES = (README => ['book'], clients => ['product'], indexes => ['member'], 'foreign-keys' => [qw(invoice item)],
+my %CREATES = (README => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
+	'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
 	moves => ['event_2026_12'], moving => [qw(orders shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
