@@ -59,7 +59,7 @@ SELECT query, outcome(query) FROM unnest(ARRAY[
   -- statements that write: nothing is written
   'INSERT INTO item VALUES (7, ''k'') RETURNING ctid',
   'INSERT INTO item VALUES (7, ''k'') RETURNING xmin',
-  'INSERT INTO parent VALUES (7, ''k0'') RETURNING xmax',
+  'INSERT INTO parent VALUES (7, ''k0'') RETURNING cmax',
   'UPDATE item SET kind = ''x'' WHERE ctid = ''(0,1)''',
   'UPDATE item SET kind = ''x'' WHERE xmin = ''1''',
   'UPDATE item SET kind = ''x'' RETURNING xmin',
