@@ -161,6 +161,10 @@ fold(Oid relid, HtableIndexDefinition *index, const char *sql)
 	/* An inlined function may end in a cast to its result type, which nothing else would restore. */
 	if (IsA(prepared, FuncExpr) && ((FuncExpr *) prepared)->funcformat == COERCE_IMPLICIT_CAST)
 		((FuncExpr *) prepared)->funcformat = COERCE_EXPLICIT_CAST;
+	else if (IsA(prepared, RelabelType))
+		((RelabelType *) prepared)->relabelformat = COERCE_EXPLICIT_CAST;
+	else if (IsA(prepared, CoerceViaIO))
+		((CoerceViaIO *) prepared)->coerceformat = COERCE_EXPLICIT_CAST;
 	text = htable_deparse_index_expression(relid, prepared);
 	AtEOXact_GUC(false, level);
 	if (!equal(htable_analyze_folded_expression(relid, text, index->inputs), folded))

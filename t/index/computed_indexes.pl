@@ -102,9 +102,13 @@ subtest 'elements' => sub {
 };
 
 subtest 'a function that casts its result' => sub {
-	$db->do('CREATE FUNCTION public.third(bigint) RETURNS int IMMUTABLE RETURN $1 % 3');
-	begin_with('k bigint', 'CREATE UNIQUE INDEX ON t (third(k))', insert('1, 1'));
-	is(state_of($db, insert('2, 4')) . state_of($db, insert('3, 2')), '23505', 'only an equal result is a duplicate');
+	for ([ int => '$1 % 3' ], [ text => '$1 % 3' ], [ varchar => '($1 % 3)::text' ])
+	{
+		my ($type, $body) = @$_;
+		$db->do("CREATE FUNCTION public.to_$type(bigint) RETURNS $type IMMUTABLE RETURN $body");
+		begin_with('k bigint', "CREATE UNIQUE INDEX ON t (to_$type(k))", insert('1, 1'));
+		is(state_of($db, insert('2, 4')) . state_of($db, insert('3, 2')), '23505', "an equal $type is a duplicate");
+	}
 };
 
 subtest 'ON CONFLICT' => sub {

@@ -6,7 +6,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMove qw(dump_of value);
-use HTableTest qw(messages_of);
+use HTableTest qw(messages_of wait_for);
 use HTableUtils qw(outcome state_of);
 use Test::More;
 
@@ -73,7 +73,7 @@ CREATE FUNCTION label(job) RETURNS text STABLE COST 7 LANGUAGE plpgsql AS 'BEGIN
 CREATE OR REPLACE FUNCTION first(job[]) RETURNS job STRICT LANGUAGE sql AS 'SELECT \$1[1] WHERE label(\$1[1]) > ''''';
 CREATE FUNCTION take() RETURNS SETOF job SECURITY DEFINER SET work_mem = 99 LANGUAGE sql
 	BEGIN ATOMIC UPDATE job SET state = state || '!' RETURNING *; END;
-CREATE PROCEDURE store(j job) LANGUAGE sql AS 'INSERT INTO job SELECT j.*';
+CREATE PROCEDURE store(j job) LANGUAGE sql AS 'INSERT INTO job SELECT j.* -- the only job';
 COMMENT ON FUNCTION take IS 'c'; REVOKE ALL ON FUNCTION take FROM PUBLIC;
 GRANT ALL ON FUNCTION take TO $user WITH GRANT OPTION; RESET ROLE;
 ALTER DEFAULT PRIVILEGES FOR ROLE $owner GRANT EXECUTE ON FUNCTIONS TO $user
@@ -141,6 +141,16 @@ SQL
 		is(state_of($db, "ALTER TABLE $change"), $state, "$change is refused");
 		like($db->errstr, qr/htable_move_back.*htable_remove_parent.*htable_add_parent/s, '... with the whole recipe');
 	}
+	my $reader = $t->connect;
+	for ([qw(post titles)], [qw(titles post)])
+	{
+		$reader->do("BEGIN; TABLE $_->[0]");
+		$db->do($widen, { pg_async => DBD::Pg::PG_ASYNC() });
+		wait_for(60, sub { value($reader, "SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
+		is(state_of($reader, "TABLE $_->[1]; COMMIT") . (eval { $db->pg_result; '' } // $@), '',
+			"no deadlock with a reader of @$_");
+	}
+	$reader->disconnect;
 	is(state_of($db, "SET LOCAL ROLE $user; ALTER TABLE post ALTER id TYPE int"), '42501', 'only the owner may do it');
 };
 
