@@ -340,7 +340,8 @@ htable_activity_expect(rc_status failure)
 
 /*
  * Is the exception an expected answer to a probe, which says nothing of the server's health?  Every caller of a
- * coprocessor endpoint has a fallback, and scans work without table descriptors and sizes.
+ * coprocessor endpoint has a fallback, scans work without table descriptors and sizes, and a table's
+ * state tells whether it exists.
  */
 static bool
 is_expected_probe_failure(const rc_call_report *report)
@@ -348,6 +349,7 @@ is_expected_probe_failure(const rc_call_report *report)
 	rc_status	status = report->error->status;
 
 	return status == expected_failure || status == RC_NO_SUCH_SERVICE ||
+		(status == RC_TABLE_MISSING && strcmp(report->method, "GetTableState") == 0) ||
 		(status == RC_ACCESS_DENIED &&
 		 (report->kind == RC_WAIT_SIZES || strcmp(report->method, "GetTableDescriptors") == 0));
 }

@@ -8,6 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableNode;
 use HTableTest;
+use HTableUnsent;
 use HTableUtils qw(text_of);
 use Test::More;
 
@@ -65,6 +66,7 @@ $pg->run(qq{SELECT htable_create_table('hbase', '$shared', '"d"')},
 is_deeply(omissions(), [ 'cells: COMMIT is not atomic', 'cells: not packed, so no snapshots',
 	'database: no budget for shared tables', 'database: no recent backup', 'database: not preloaded',
 	'packed: no snapshots', 'shared: ROLLBACK undoes nothing', 'shared: no statistics' ], 'each omission is named');
+is($pg->value('SELECT sum(errors) FROM htable_stat_servers'), 0, 'a move counts no error');
 # New regions can cause retries.
 $pg->run('SELECT htable_stat_reset()');
 is(raised(), 'no backup', 'a database that never had a backup raises that alert');
@@ -102,6 +104,8 @@ $pg->run(q{ALTER FOREIGN TABLE packed OPTIONS (ADD mvcc 'off')});
 is_deeply(omissions(), ['packed: no snapshots'], "a table's option overrides the server's");
 $pg->run('SET client_min_messages = error', q{SET htable_fdw.write_mode = 'through'}, 'UPDATE packed SET n = 4');
 like(raised(), qr/no backup/, 'a gap raises "no backup"');
+$pg->run('ALTER DATABASE app SET htable_fdw.write_mode = through');
+ok((grep {/ROLLBACK undoes nothing/} @{ omissions() }), 'a setting overrides both');
 
 $pg->run(q{ALTER FOREIGN TABLE shared OPTIONS (SET family 'absent')});
 $pg->refusal('TABLE shared');
@@ -110,5 +114,11 @@ like(raised(), qr/failed RPCs/, 'a scan that HBase refuses raises "failed RPCs"'
 $pg->run(q{SELECT htable_drop_snapshot('hbase', snapshot)}
 	. ' FROM (SELECT DISTINCT snapshot FROM htable_backup.base WHERE snapshot IS NOT NULL) AS taken');
 $pg->finish;
+
+my $unsent = HTableUnsent->new($t);
+$unsent->refuse(1);
+$unsent->transfer($unsent->{pg}->db);
+ok($unsent->{pg}->value($alerts{'unsent commits'} =~ s/5 minutes/0/r), 'a refused row raises "unsent commits"');
+$unsent->{pg}->finish;
 $t->finish;
 done_testing();
