@@ -58,7 +58,6 @@ for (1 .. 3)
 	is(said($as{operator}, q{CALL htable_backup('0 s')}), '', 'a role with the grant takes a backup');
 	$as{keeper}->do('UPDATE item SET n = n + 1; UPDATE item_twin SET n = n + 1');
 }
-$app->note_snapshots;
 is(state_of($as{operator}, 'CALL htable_restore()'), '42501', '... but only a superuser restores');
 is($pg->value(q{SELECT count(*) FROM pg_logical_slot_get_binary_changes('s', NULL, NULL, 'proto_version', '1',}
 	. q{ 'publication_names', 'everything') WHERE position('htable_backup' IN data) > 0}), 0, 'nothing is published');
@@ -112,7 +111,6 @@ $as{keeper}->do('CREATE INDEX ON item (m)');
 $as{keeper}->do('CREATE TABLE note (id int PRIMARY KEY, n int); CREATE TABLE note_twin (LIKE note)');
 unlike(said($as{keeper}, "SET client_min_messages = notice; SELECT htable_move('note', 'hbase', '" . $app->name('note')
 	. q{')}), qr/ERROR|now omit/, "an ordinary role's move joins the backup");
-$app->note_snapshots;
 $as{keeper}->do(<<'SQL');
 INSERT INTO note VALUES (1, 1); INSERT INTO note_twin VALUES (1, 1);
 CREATE FUNCTION public.split_part(text, text, int) RETURNS text LANGUAGE sql AS 'SELECT (1 / 0)::text';

@@ -209,7 +209,6 @@ for my $method (qw(GetTableState Snapshot DeleteSnapshot))
 	for my $signal (signals())
 	{
 		ok(interrupt('app', 'CALL htable_backup()', $method, $signal), "a backup gets $signal at its RPC $method");
-		$app->note_snapshots;
 		is($app->obstacle, '', '... and the newest one stays usable');
 		interrupt('app', 'CALL htable_backup()', 'Snapshot', 'INT') if $method eq 'DeleteSnapshot' && $rounds > 1;
 	}

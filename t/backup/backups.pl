@@ -59,7 +59,6 @@ is(faults($pg->db, 'item'), '', 'the original is unchanged');
 # ---- HBase loses the tables of a running database ----
 
 $app->move('late', 'id int PRIMARY KEY', 'INSERT INTO late@ VALUES (1)');
-$app->note_snapshots;
 $app->drop_tables($app->name($_)) for qw(item late);
 like(said($pg->db, 'CALL htable_restore()'), qr/\AWARNING.* may have existed before\nDETAIL.*\nHINT.*\n\z/,
 	'a restore warns of reusing their names');

@@ -139,7 +139,6 @@ subtest 'a table that is not restored stays the original\'s' => sub {
 	like(said($copy, 'DROP FOREIGN TABLE late; ' . drop($late)), $refused, 'the copy cannot drop it');
 	said($copy, 'SELECT htable_backup_take_over()');
 	unlike(said($copy, 'DROP FOREIGN TABLE late; ' . drop($late)), qr/ERROR/, '... until it takes it over');
-	$app->note_snapshots($copy);
 	$pg->run('DROP FOREIGN TABLE late');
 	$app->backup;
 };

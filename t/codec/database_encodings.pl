@@ -55,7 +55,6 @@ sub drop_namespace
 	return state_of($db, "SELECT htable_drop_namespace('hbase', '$space')");
 }
 
-drop_namespace();
 $db->do($_) for "SELECT htable_create_namespace('hbase', '$space')",
 	'ALTER TABLE twin ADD PRIMARY KEY (k), ADD UNIQUE (v)',
 	"SELECT htable_move('twin', 'hbase', '$name')";

@@ -58,5 +58,4 @@ step($older, mlflow_keys => 'first');
 move(qw(metrics params trace_info spans));
 step($python, mlflow_keys => $_) for qw(upgrade second);
 step($python, mlflow_keys => 'delete', qr/^2 traces\n2 traces\n.*violates foreign key/);
-$t->connect->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 done_testing();

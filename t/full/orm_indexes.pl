@@ -133,6 +133,5 @@ migrate('add_reference :users, :team', 'on_team_id');
 migrate('remove_reference :users, :team', '');
 end();
 
-$db->do(q{SELECT htable_drop_table(server_name, table_name, true) FROM htable_indexes WHERE state = 'unused'});
 $db->disconnect;
 done_testing;

@@ -180,7 +180,6 @@ for my $kind (sort keys %servers)
 		"$kind: a listing of several pages is whole");
 }
 
-$t->htool("drop-snapshot\ttap_storage");
 $db->disconnect;
 $t->finish;
 done_testing();

@@ -377,8 +377,7 @@ SQL
 		'own; part_id_lower_idx', 'the index of a parent takes only its own copy with it');
 };
 
-$db->do(q{SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes}
-	. "; DROP OWNED BY $role; DROP ROLE $role");
+$db->do("DROP OWNED BY $role; DROP ROLE $role");
 $local->disconnect;
 $t->finish;
 done_testing();

@@ -102,7 +102,6 @@ create('computed', q{(lower(token)) WHERE state <> 'done'});
 like(my $rpcs = rpcs_of_writes('plain'), qr/^(?:[1-9] ?){5}$/, 'the RPCs are counted');
 is(rpcs_of_writes('computed'), $rpcs, "a write takes the RPCs of a plain index: $rpcs");
 
-$pg->run('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $pg->finish;
 $t->finish;
 done_testing();

@@ -17,7 +17,6 @@ my %hbase = map { $_ => $t->table($_) } qw(member successor);
 my ($owner, $stranger) = map {"tap_index_guards_$_"} qw(owner stranger);
 my $restoring = q{SET LOCAL check_function_bodies = off; SELECT set_config('search_path', '', true)};
 
-$t->htool(map {"drop\t$_"} values %hbase);
 $_->do(q{SET client_min_messages = warning; LOAD 'htable_fdw'}) for $db, $other;
 $t->make_server($db, 'second', HTableTest::other_address());
 $db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; GRANT USAGE ON FOREIGN SERVER hbase TO $_;"
@@ -188,8 +187,6 @@ $db->do('ALTER TABLE own.member SET SCHEMA public');
 is(state_of($db, $redeclare) . value($db, 'SELECT count(*) FROM member WHERE id = -3'), 1,
 	'COMMIT writes the rows that follow DROP FOREIGN TABLE');
 
-$db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes'
-	. q{ WHERE server_name = 'hbase'});
 $db->do("DROP OWNED BY $_ CASCADE; DROP ROLE $_") for $owner, $stranger;
 $_->disconnect for $db, $other;
 done_testing();

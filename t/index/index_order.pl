@@ -14,7 +14,6 @@ use Test::More;
 my $t = HTableTest->begin('index_order');
 my ($db, $other) = map { $t->connect } 1, 2;
 my $hbase = $t->table('message');
-$t->htool("drop\t$hbase");
 $db->do($_) for q{ALTER SERVER hbase OPTIONS (write_mode 'transaction')}, 'SET max_parallel_workers_per_gather = 0',
 	'CREATE TABLE message (id int PRIMARY KEY, room int, place int, author int); CREATE INDEX ON message (room, place)',
 	'INSERT INTO message SELECT n * 7919 % 12007, n % 4, n, n % 50 FROM generate_series(1, 12000) n',

@@ -241,7 +241,5 @@ cmp_ok($seen{'SQLSTATE 23505'}, '>', $transactions / 20, 'writes have met duplic
 ok($seen{'old rows'} && $seen{'old 40001'}, 'old snapshots have met changed rows') if $ENV{HTABLE_TEST_MVCC};
 ok($seen{bypass} && $seen{second}, 'the second server has been refused, and has written');
 note explain \%seen;
-$foreign->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes'
-	. q{ WHERE server_name = 'hbase'});
 $_->disconnect for $local, $foreign;
 done_testing();

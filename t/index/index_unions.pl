@@ -6,7 +6,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableConcurrentMove qw(hbase_tables result_of);
+use HTableConcurrentMove qw(result_of);
 use HTableMove qw(value);
 use HTableUtils qw(outcome plan_of plan_values state_of);
 use HTableTest;
@@ -17,7 +17,6 @@ my $t = HTableTest->begin('index_unions');
 my ($db, $writer) = map { $t->connect } 1, 2;
 my $name = $t->table('t');
 $_->do(q{LOAD 'htable_fdw'; SET client_min_messages = error}) for $db, $writer;
-hbase_tables($db, $name, 'drops');
 $db->do(<<"SQL");
 CREATE TABLE twin (id int PRIMARY KEY, a int, b int, tenant int, x int);
 INSERT INTO twin SELECT g, g, nullif(g % 5000, 7), g % 10, g FROM generate_series(1, 10000) g;
@@ -99,5 +98,4 @@ is(scalar(grep { value($db, $moving) ne '10 10' } 1 .. 300), 0, '... and returns
 $db->do("SELECT pg_cancel_backend($writer->{pg_pid})");
 like(result_of($writer), qr/^57014/, '... while that writes');
 
-hbase_tables($db, $name, 'drops');
 done_testing();

@@ -15,7 +15,7 @@ my $t = HTableTest->begin('own_indexes');
 my ($db, $other) = map { $t->connect } 1, 2;
 my ($name, $small) = map { $t->table($_) } qw(t small);
 my $copy_name = 'tap_own_indexes_copy';
-$t->htool("drop\t$name", "create\t$small\tc");
+$t->htool("create\t$small\tc");
 $_->do(q{SET client_min_messages = warning; LOAD 'htable_fdw'}) for $db, $other;
 
 sub table_of { return value($db, "SELECT table_name FROM htable_indexes WHERE index_name = '$_[0]'") }
@@ -216,6 +216,5 @@ like(state_of($db, q{SELECT htable_move_back('p1')}) . $db->errstr, qr/^22P02.*r
 	'an outdated WHERE clause names its index');
 $db->do('DROP TABLE p');
 
-$db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $_->disconnect for $db, $other, $writer;
 done_testing();

@@ -14,7 +14,6 @@ use Test::More;
 my $t = HTableTest->begin('partial_indexes');
 my $db = $t->connect;
 my $name = $t->table('job');
-$t->htool("drop\t$name");
 $db->do(<<'SQL');
 LOAD 'htable_fdw';
 CREATE TYPE phase AS ENUM ('todo', 'doing', 'done');
@@ -106,6 +105,5 @@ $db->do('RESET htable_fdw.enable_leading_columns; REINDEX INDEX i');
 is(leading(), '', 'with the switch off no column leads, and REINDEX keeps that layout');
 cmp_ok(examined('SELECT id FROM job WHERE at = 7'), '<=', 30, '... which serves searches without the predicate');
 
-$db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $t->finish;
 done_testing();

@@ -6,7 +6,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableConcurrentMove qw(hbase_tables result_of);
+use HTableConcurrentMove qw(result_of);
 use HTableMove qw(value);
 use HTableTest qw(wait_for);
 use HTableUtils qw(state_of);
@@ -16,7 +16,6 @@ my $t = HTableTest->begin('unique_concurrently');
 my ($db, $builder, $writer) = map { $t->connect } 1 .. 3;
 my $name = $t->table('t');
 $_->do(q{SET client_min_messages = error; LOAD 'htable_fdw'}) for $db, $builder, $writer;
-hbase_tables($db, $name, 'drops');
 
 # Small responses make a scan last for many of the writer's transactions.
 $db->do(<<"SQL");
@@ -75,5 +74,4 @@ like(result_of($writer), qr/^57014/, 'no exchange has failed');
 is(value($db, q{SELECT sum(bad) FROM htable_check_table('t')}), 0, 'the index is complete');
 
 $db->do('DROP INDEX u');
-hbase_tables($db, $name, 'drops');
 done_testing();

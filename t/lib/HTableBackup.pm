@@ -50,7 +50,7 @@ sub move
 	return $self->{pg}->run("SELECT htable_move('$table', 'hbase', '" . $self->name($table) . q{')});
 }
 
-# Notes the snapshots that a database knows of, so that finish() drops them.
+# Notes the snapshots that a database knows of, as the keys of $app->{snapshots}.
 sub note_snapshots
 {
 	my ($self, $db) = @_;
@@ -158,14 +158,10 @@ sub drop_snapshots
 	return;
 }
 
-# A snapshot's table is dropped last, so that HBase need not archive its files.
 sub finish
 {
 	my ($self) = @_;
 	$self->{pg}->finish;
-	$self->drop_snapshots(keys %{ $self->{snapshots} });
-	$self->drop_tables($self->{prefix});
-	said($self->{keeper}, "SELECT htable_drop_namespace('hbase', '$_')") for @{ $self->{namespaces} };
 	$self->{keeper}->disconnect;
 	return $self->{t}->finish;
 }

@@ -7,7 +7,10 @@
 #	$t->connect(%attributes)	DBI handle; text comes as bytes, errors die
 #	$t->htool(@lines)			runs script lines of tools/java (see Script.java) and waits
 #	$t->htool_send / htool_wait	the same in two steps, for work in the background
-#	$t->table($name)			an HBase table name of this file; dropped at its end
+#	$t->table($name)			an HBase table name of this file
+#
+# All HBase tables, snapshots and namespaces with the prefix tap_<name> are dropped by begin, and by finish or else at
+# the end of the process.
 #
 # With HTABLE_TEST_EXCLUSIVE, each foreign table that the test declares gets the option "exclusive".
 # HTABLE_TEST_LAYOUT is the option "move_layout" of its servers, and HTABLE_TEST_MVCC their option "mvcc".
@@ -21,8 +24,11 @@ use warnings;
 use Carp ();
 use DBI;
 use Exporter 'import';
+use File::Basename ();
+use File::Glob ();
 use IO::Socket::INET ();
 use IPC::Open2 ();
+use Scalar::Util ();
 use Test::More;
 use Time::HiRes ();
 
@@ -33,6 +39,14 @@ our @EXPORT_OK = qw(
 );
 
 our $SERVER = 'hbase';
+
+# A drop fails while the master still changes the table, as it may for a statement that was canceled.
+use constant { DROP_ATTEMPTS => 3, DROP_PAUSE_S => 2 };
+
+my @SCRIPTS = map { m{(\w+)[.]p[ly]\z} } File::Glob::bsd_glob(File::Basename::dirname(__FILE__) . '/../*/*.p[ly]');
+
+# Weak references to the objects that have begun.
+my @all;
 
 sub _need
 {
@@ -47,7 +61,7 @@ sub begin
 	my $self = bless {
 		name => $name,
 		database => "tap_$name",
-		tables => {},
+		own_names => _pattern_of_names($name),
 		pid => $$,
 	}, $class;
 
@@ -57,6 +71,9 @@ sub begin
 
 	# The same file may be run twice at a time; the tables have fixed names.
 	$self->{guard}->do("SELECT pg_advisory_lock(hashtext('htable_fdw tap'), hashtext('$name'))");
+	push @all, $self;
+	Scalar::Util::weaken($all[-1]);
+	$self->_drop_from_hbase;
 	$self->{guard}->do("DROP DATABASE IF EXISTS $self->{database} WITH (FORCE)");
 	$self->{guard}->do("CREATE DATABASE $self->{database} TEMPLATE template0"
 		. ($options{encoding} ? " ENCODING $options{encoding} LOCALE 'C'" : $self->locale_clause($options{locale})));
@@ -124,16 +141,33 @@ sub connect
 		});
 }
 
+# Returns a pattern, for Perl and Java, that matches the beginning of a script's names in HBase.  A name belongs to the
+# script with the longest prefix: tap_mirror_rows_a is not one of mirror.pl, which may run beside mirror_rows.pl.
+sub _pattern_of_names
+{
+	my ($name) = @_;
+	my $end = '(?![0-9A-Za-z])';
+	return join '', map({"(?!tap_$_$end)"} grep { /^\Q$name\E_/ } @SCRIPTS), "tap_$name$end";
+}
+
+# HTool is ended afterwards, so that processes which the script forks do not inherit it.
+sub _drop_from_hbase
+{
+	my ($self) = @_;
+	local $@;
+	for my $attempt (1 .. DROP_ATTEMPTS)
+	{
+		last if eval { $self->htool("drop-all\t$self->{own_names}"); 1 };
+		$attempt < DROP_ATTEMPTS ? sleep DROP_PAUSE_S : diag("tables were not dropped: $@");
+	}
+	return $self->htool_end;
+}
+
 sub finish
 {
 	my ($self) = @_;
 	return if $self->{pid} != $$ or $self->{finished}++;
-	if (%{ $self->{tables} })
-	{
-		eval { $self->htool(map { "drop\t$_" } sort keys %{ $self->{tables} }); 1 }
-			or diag("tables were not dropped: $@");
-	}
-	$self->htool_end;
+	$self->_drop_from_hbase;
 	if ($self->{guard})
 	{
 		local $@;
@@ -149,6 +183,10 @@ sub DESTROY
 	local ($@, $!, $?);
 	$self->finish;
 }
+
+# DESTROY alone would be too late for an object that lives until Perl destroys all, in any order.  This block runs after
+# those of the modules that use this one, which stop the script's own servers.
+END { $_->DESTROY for grep { defined } reverse @all }
 
 # How much a test tries: what the environment says under this name; else, with
 # HTABLE_TEST_ALL, the larger number.
@@ -201,7 +239,7 @@ sub table
 {
 	my ($self, $name) = @_;
 	my $full = "tap_$self->{name}_$name";
-	$self->{tables}{$full} = 1;
+	Carp::croak("another script would drop table $full") if $full !~ /^$self->{own_names}/;
 	return $full;
 }
 

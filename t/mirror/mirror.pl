@@ -12,7 +12,7 @@ use Test::More;
 
 my $t = HTableTest->begin('mirror');
 my $pg = HTableNode->new('follows');
-my $table = $t->table('rows');
+my $table = $t->table('source');
 $t->htool("create\t$table\ta,VERSIONS=3;b\tk5");
 $t->make_server($pg->db, $_) for qw(hbase another);
 

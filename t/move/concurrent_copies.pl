@@ -151,6 +151,5 @@ is(join(' ', differences($pg->db, 't', 'twin'), leftovers($pg->db), $pg->value('
 	'after the commit record, the last rows are sent from htable_redo');
 
 $pg->run('DROP SCHEMA postgres CASCADE');
-hbase_tables($pg->db, $name, 'drops');
 $pg->finish;
 done_testing();

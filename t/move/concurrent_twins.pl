@@ -165,6 +165,5 @@ SQL
 is_deeply(\@failures, [], 'no transaction has failed');
 
 $pg->run('DROP SCHEMA postgres CASCADE');
-hbase_tables($pg->db, $name, 'drops');
 $pg->finish;
 done_testing();

@@ -6,7 +6,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableConcurrentMove qw(differences hbase_tables);
+use HTableConcurrentMove qw(differences);
 use HTableNode qw(eventually);
 use HTableTest qw(messages_of);
 use HTableUtils qw(outcome plan_of state_of text_of);
@@ -20,7 +20,6 @@ my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '');
 my $db = $pg->db;
 my $prefix = $t->table('t');
 $t->make_server($db, 'hbase', move_layout => 'packed');
-hbase_tables($db, $prefix, 'drops');
 
 sub move
 {
@@ -212,7 +211,6 @@ for my $columns ('a int, "B c" int NOT NULL, UNIQUE (a), UNIQUE ("B c")', 'a int
 	$db->do('DROP FOREIGN TABLE keyless');
 }
 
-hbase_tables($db, $prefix, 'drops');
 $pg->finish;
 $t->finish;
 done_testing;

@@ -16,7 +16,6 @@ use Test::More;
 my $t = HTableTest->begin('move_attempts');
 my ($db, $other) = map { $t->connect } 1 .. 2;
 my %hbase = map { $_ => $t->table($_) } qw(again foreign unused late seen keyless keyed old owned large checked);
-$t->htool(map { "drop\t$_" } values %hbase);
 my @messages;
 local $SIG{__WARN__} = sub { push @messages, @_ };
 $db->{PrintWarn} = 1;

@@ -14,7 +14,6 @@ use Test::More;
 my $t = HTableTest->begin('move_dependents');
 my $db = $t->connect;
 my %hbase = map { $_ => $t->table($_) } qw(planned event orders keyless twice leaf ddl_log);
-$t->htool(map { "drop\t$_" } values %hbase);
 my @messages;
 local $SIG{__WARN__} = sub { push @messages, @_ };
 $db->{PrintWarn} = 1;

@@ -16,7 +16,6 @@ my $t = HTableTest->begin('move_recovery', bare => 1);
 my $pg = HTableNode->new('recovery', autovacuum => 'off', wal_level => 'minimal', max_wal_senders => 0,
 	wal_skip_threshold => 0);
 my $table = $t->table('rows');
-$t->htool("drop\t$table");
 $t->make_server($pg->db, 'hbase');
 
 my $move = "SELECT htable_move('t', 'hbase', '$table')";

@@ -15,7 +15,6 @@ use Test::More;
 my $t = HTableTest->begin('move_safety');
 my ($db, $other) = map { $t->connect } 1 .. 2;
 my %hbase = map { $_ => $t->table($_) } qw(cold indexed);
-$t->htool(map { "drop\t$_" } values %hbase);
 my @messages;
 local $SIG{__WARN__} = sub { push @messages, @_ };
 $db->{PrintWarn} = 1;

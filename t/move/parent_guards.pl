@@ -12,7 +12,6 @@ use Test::More;
 my $t = HTableTest->begin('parent_guards');
 my $db = $t->connect;
 my ($hbase, $role) = ($t->table('event'), 'tap_parent_guards');
-$t->htool("drop\t$hbase");
 $db->do($_) for "DROP ROLE IF EXISTS $role", "CREATE ROLE $role LOGIN", "CREATE USER MAPPING FOR $role SERVER hbase",
 	'CREATE TABLE event (id int PRIMARY KEY, tenant int, token int UNIQUE)',
 	'INSERT INTO event SELECT n, n % 10, n FROM generate_series(1, 1000) n',

@@ -105,5 +105,4 @@ is(state_of($mover, $call) . value($db, $kind), 'p', '... which suffice');
 $mover->disconnect;
 $db->do("DROP SCHEMA s, closed CASCADE; DROP USER MAPPING FOR $role SERVER hbase");
 $db->do("DROP OWNED BY $role; DROP ROLE $role");
-hbase_tables($db, $name, 'drops');
 done_testing();

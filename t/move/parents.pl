@@ -16,7 +16,7 @@ use Test::More;
 my $t = HTableTest->begin('parents');
 my $admin = $t->connect;
 my %hbase = map { $_ => $t->table($_) } qw(book pair plain counter);
-$t->htool((map {"drop\t$hbase{$_}"} qw(book pair counter)), "create\t$hbase{plain}\tcf");
+$t->htool("create\t$hbase{plain}\tcf");
 my ($owner, $reader, $other) = map {"$t->{database}_$_"} qw(owner reader other);
 $admin->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; CREATE USER MAPPING FOR $_ SERVER hbase")
 	for $owner, $reader, $other;
@@ -302,7 +302,6 @@ works('CREATE TABLE loan (book bigint REFERENCES book); DROP TABLE loan', '... a
 works(q{SELECT htable_remove_parent('book')}, 'the parent of a local table is removed, too');
 is(indexes(), 'counter_name_key / book_isbn_key book_key book_year', '... and the indexes have their names');
 
-$db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $db->do("DROP OWNED BY $_ CASCADE; DROP ROLE $_") for $owner, $reader, $other;
 $_->disconnect for $db, $admin;
 done_testing;

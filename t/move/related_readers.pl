@@ -5,7 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableConcurrentMove qw(hbase_tables streaming_standby);
+use HTableConcurrentMove qw(streaming_standby);
 use HTableNode qw(eventually);
 use HTableTest;
 use HTableUtils qw(outcome state_of);
@@ -19,7 +19,6 @@ my $pg = HTableNode->new('app', autovacuum => 'off', 'htable_fdw.mirror_database
 my ($db, $reader) = ($pg->db, $pg->session);
 my $name = $t->table('t');
 $t->make_server($db, 'hbase', move_layout => 'packed');
-hbase_tables($db, $name, 'drops');
 $pg->run(<<"SQL", "SELECT htable_move('kind', 'hbase', '${name}_kind'), htable_add_parent('kind')");
 CREATE TABLE up (id int PRIMARY KEY); CREATE TABLE kind (id int PRIMARY KEY);
 CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES up ON DELETE CASCADE, kind int REFERENCES kind,
@@ -94,6 +93,5 @@ $pg->run('CREATE TABLE one (id int PRIMARY KEY); CREATE TABLE many (one int REFE
 like($pg->refusal("INSERT INTO many VALUES (9); SELECT htable_move('one', 'hbase', '${name}_one')"), qr/^55006/,
 	'no move drops a key whose checks are pending');
 
-hbase_tables($db, $name, 'drops');
 $_->finish for $standby, $pg;
 done_testing();

@@ -15,7 +15,6 @@ my $t = HTableTest->begin('round_trip');
 my $db = $t->connect;
 my $version = value($db, 'SHOW server_version_num');
 my ($rich, $types, $unused) = map { $t->table($_) } qw(rich types unused);
-$t->htool(map { "drop\t$_" } $rich, $types, $unused);
 
 # ---- edge values of every built-in type ----
 

@@ -6,7 +6,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableConcurrentMove qw(await_switch differences hbase_tables result_of);
+use HTableConcurrentMove qw(await_switch differences result_of);
 use HTableMove qw(value);
 use HTableTest qw(wait_for);
 use Test::More;
@@ -19,7 +19,6 @@ my $name = $t->table('t');
 my $warnings = '';
 local $SIG{__WARN__} = sub { $warnings .= shift };
 $mover->{PrintWarn} = 1;
-hbase_tables($db, $name, 'drops');
 $db->do('CREATE TABLE up (id int PRIMARY KEY); CREATE TABLE t (id bigint PRIMARY KEY, up int REFERENCES up, n int);'
 	. ' CREATE INDEX ON t (up); INSERT INTO t SELECT g, NULL, 0 FROM generate_series(1, 3000) g;'
 	. ' CREATE TABLE twin AS TABLE t; CREATE TABLE pause ()');
@@ -81,5 +80,4 @@ is(differences($db, 't', 'twin'), 0, '... with all changes');
 is(warnings(), 1, '... after one warning');
 
 $db->do('DROP FOREIGN TABLE t');
-hbase_tables($db, $name, 'drops');
 done_testing();

@@ -124,5 +124,4 @@ for my $layout (qw(cells packed))
 	$local->do('DROP TABLE t');
 }
 cmp_ok($seen{union}, '>', 0, 'queries have used unions');
-hbase_tables($foreign, $name, 'drops');
 done_testing();

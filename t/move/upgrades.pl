@@ -15,7 +15,6 @@ my $t = HTableTest->begin('upgrades');
 my $db = $t->connect;
 my $name = $t->table('t');
 $db->do(q{LOAD 'htable_fdw'; SET client_min_messages = warning; SET timezone = 'UTC'; CREATE SCHEMA twin});
-hbase_tables($db, $name, 'drops');
 
 sub error_of { return state_of($db, $_[0]) . ' ' . ($db->errstr // '') }
 sub both { return map { state_of($db, "SET LOCAL search_path = $_; $_[0]") } qw(twin public) }
@@ -118,5 +117,4 @@ is(state_of($db, 'BEGIN; ALTER TABLE d OWNER TO pg_monitor; CREATE USER MAPPING 
 	'a longer type needs no CREATE privilege');
 $db->do('ROLLBACK');
 
-hbase_tables($db, $name, 'drops');
 done_testing();

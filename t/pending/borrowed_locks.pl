@@ -138,7 +138,6 @@ beside_application('DELETE FROM item WHERE id % 2 = 0');
 is($pg->value('SELECT count(*) FROM item WHERE id % 2 = 0'), 0,
 	'... which leaves no row, although each has a unique value');
 
-$pg->run('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $pg->finish;
 $t->finish;
 done_testing();

@@ -16,7 +16,7 @@ my $db = $t->connect(PrintWarn => 1, pg_errorlevel => 0);
 my @warnings;
 local $SIG{__WARN__} = sub { push @warnings, grep { !/^NOTICE/ } @_ };
 my %hbase = map { $_ => $t->table($_) } qw(wide kept moved);
-$t->htool((map { "create\t$hbase{$_}\tcf" } qw(wide kept)), "drop\t$hbase{moved}");
+$t->htool(map { "create\t$hbase{$_}\tcf" } qw(wide kept));
 HTableBulk::use_staging($db, 'hbase');
 
 sub value { my ($sql) = @_; return join ' ', $db->selectrow_array($sql) }

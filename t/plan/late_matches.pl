@@ -17,7 +17,6 @@ use constant ROWS => 12_000;
 my $t = HTableTest->begin('late_matches');
 my $db = $t->connect;
 my $hbase = $t->table('orders');
-$t->htool("drop\t$hbase");
 $db->do($_) for q{ALTER SERVER hbase OPTIONS (write_mode 'transaction')}, 'SET max_parallel_workers_per_gather = 0',
 	'CREATE TABLE orders (id int PRIMARY KEY, customer int NOT NULL, seller int NOT NULL, shop int NOT NULL,'
 	. ' created int NOT NULL, status text NOT NULL, remark text)',

@@ -16,7 +16,6 @@ use Test::More;
 my $t = HTableTest->begin('two_plans');
 my $db = $t->connect;
 my %hbase = map { $_ => $t->table($_) } qw(orders clients old_orders);
-$t->htool(map {"drop\t$_"} values %hbase);
 
 sub move { return "SELECT htable_move('$_[0]', 'hbase', '$hbase{$_[0]}')" }
 
@@ -101,5 +100,4 @@ agree($adaptive, "SELECT o.id $join WHERE firm = 3 $last 1");
 $db->do('SET ' . ($db->{pg_server_version} < 160_000 ? 'force_parallel_mode' : 'debug_parallel_query') . ' = on');
 agree(qr/Gather/, "SELECT o.id $join WHERE firm = 3 $last 1");
 
-$db->do('SELECT htable_drop_table(server_name, table_name, true) FROM htable_indexes');
 done_testing();

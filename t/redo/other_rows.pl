@@ -113,7 +113,6 @@ is(state_of($other, 'SELECT * FROM plain WHERE id = 2020'), 'HV000', 'an unsent 
 $t->htool(join "\t", 'attribute', $t->table('plain'), TIMESTAMP_LIMIT, 10**9);
 is(outcome($other, 'SELECT note FROM plain WHERE id = 2020'), 1, '... until it can be written');
 
-$pg->run('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $pg->finish;
 $t->finish;
 done_testing();

@@ -142,5 +142,4 @@ for my $table (@tables)
 }
 my @schemas = map { my $name = $_; join '', map {s/\b$name\b/s/gr} @{ dump_of($t, '-s', '-n', $name) } } qw(app twin);
 is($schemas[0], $schemas[1], 'moving back restores the constraints');
-$db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 done_testing();

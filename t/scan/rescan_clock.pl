@@ -20,7 +20,6 @@ my $t = HTableTest->begin('rescan_clock', bare => 1);
 my $pg = HTableSkewed->new(session_preload_libraries => 'htable_fdw', jit => 'off', autovacuum => 'off',
 	max_parallel_workers_per_gather => 0, default_statistics_target => 1000);
 my $hbase = $t->table('orders');
-$t->htool("drop\t$hbase");
 $pg->start(0);
 my $db = $pg->session;
 $db->do('CREATE EXTENSION htable_fdw');

@@ -15,9 +15,7 @@ my $t = HTableTest->begin('mirror', bare => 1);
 my $pg = HTableNode->new('secured');
 my $mirror = "SELECT htable_mirror('f', 'l')";
 $t->make_server($pg->db, 'hbase', protection => 'privacy');
-$pg->run("SELECT htable_drop_table('hbase', table_name, disable => true) FROM htable_list_tables('hbase')"
-	. " WHERE table_name = 'tap_mirror'",
-	q{SELECT htable_create_table('hbase', 'tap_mirror', '"a"')},
+$pg->run(q{SELECT htable_create_table('hbase', 'tap_mirror', '"a"')},
 	"CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), s text)"
 		. " SERVER hbase OPTIONS (table_name 'tap_mirror', family 'a', insert_mode 'upsert')");
 

@@ -18,7 +18,6 @@ plan skip_all => 'needs ./sandbox test --assert' unless $ENV{HTABLE_SANDBOX} =~ 
 my $t = HTableTest->begin('debug_settings');
 my ($far, $near) = make_tables($t);
 my $moved = $t->table('moved');
-$t->htool("drop\t$moved");
 HTableBulk::use_staging($far, 'hbase');
 is($far->selectrow_array("SHOW $_"), 'on', "$_ is on")
 	for 'debug_assertions',

@@ -24,7 +24,6 @@ my $files = $snapshots->directory;
 my $pid = $db->selectrow_array('SELECT pg_backend_pid()');
 my $scan = q{SELECT count(*) || ' ' || sum(hashtext(k || v)) FROM };
 
-$t->htool("drop\t$other");
 $snapshots->make_large_table($table, 6);
 my $right = $db->selectrow_array("$scan live");
 my $fake = HTableFakeStorage->start($files);
@@ -277,7 +276,6 @@ is(verdict(), 'right', 'the next statement sees a snapshot that was replaced und
 unlink glob "$files/.hbase-snapshot/tap_faults/{.snapshotinfo,data.manifest}";
 like(verdict(), qr/^42704/, '... and one that was deleted');
 
-$t->htool("drop-snapshot\ttap_faults");
 $db->disconnect;
 $t->finish;
 done_testing();

@@ -114,5 +114,4 @@ is(after_change('UPDATE item_plain SET n = 1', 'INSERT INTO item_plain VALUES (1
 	'upsert mode overwrites no newer row');
 is(after_change('', 'INSERT INTO item_plain SELECT g, 2 FROM generate_series(1, 50) g',
 	'other: UPDATE item_plain SET n = 1'), 'ok ok 40001', '... nor one that changes before COMMIT');
-$admin->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 done_testing();

@@ -204,6 +204,5 @@ $pg->run(q{ROLLBACK PREPARED 'p'});
 ok(eventually(sub { $pg->value('SELECT images = 0 AND last_autovacuum IS NOT NULL FROM htable_mvcc') }),
 	'autovacuum then removes them');
 
-$pg->run('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $pg->finish;
 done_testing();

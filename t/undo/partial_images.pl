@@ -213,7 +213,6 @@ is(join("\n", @wrong), '', "$queries queries in old snapshots equal the twin");
 cmp_ok($seen{$_}, '>', $queries / 10, "many plans have shown: $_") for 'Merged Images', 'value filter';
 $_->do('ROLLBACK') for @readers;
 
-$pg->run('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $pg->finish;
 $t->finish;
 done_testing();

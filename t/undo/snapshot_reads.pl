@@ -202,5 +202,4 @@ ok($seen{$_}, "plans have shown: $_")
 	for 'Merged Images', 'found by index', 'Workers Launched', 'Index Batches', 'rows out of order';
 cmp_ok($db->selectrow_array("SELECT count(*) FROM htable_regions('hbase', '@{[ $t->table('plain') ]}')"), '>', 1,
 	'regions have split');
-$db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 done_testing();

@@ -58,6 +58,8 @@ import org.apache.hadoop.hbase.util.Bytes;
  * check-hfile PATH...                              runs HBase's HFile tool with its checks;
  *                                                  prints each path and its number of cells
  * drop-snapshot NAME                               nothing when it does not exist
+ * list-all  PATTERN                                the snapshots, tables and namespaces that begin so, see Leftovers
+ * drop-all  PATTERN                                drops them
  * peer      list | remove ID | disable ID | enable ID | add ID ZNODE TABLE   one that is added is disabled
  * peer      get ID NAME | set ID NAME VALUE        a setting of the peer
  * peer      ask ID                                 prints what the peer's master says of its cluster, twice
@@ -202,6 +204,8 @@ final class Script implements Closeable {
             case "restore": snapshots.restore(table(word), word[2]); break;
             case "export": snapshots.export(word[1], word[2]); break;
             case "drop-snapshot": snapshots.drop(word[1]); break;
+            case "list-all": new Leftovers(connection, word[1]).print(out); break;
+            case "drop-all": new Leftovers(connection, word[1]).drop(together); break;
             case "compactions": snapshots.compactions(table(word), word[2].equals("on")); break;
             case "bulk-file": snapshots.bulkFile(table(word), word[2], word[3]); break;
             case "bulk":

@@ -37,7 +37,7 @@ suites_named() {
     fi
     if [ ${#sql[@]} != 0 ]; then suite_sql_named "${sql[@]}"; fi
     # The scripts that need sanitized programs build them.
-    if [ ${#scripts[@]} -gt 1 ] && ! secure; then htool_serve; fi
+    if [ ${#scripts[@]} != 0 ] && ! secure; then htool_serve; fi
     if [ ${#scripts[@]} != 0 ]; then tests_queue 1 "${scripts[@]}"; fi
     htool_serve_end
     if [ ${#stories[@]} != 0 ] || [ ${#cluster[@]} != 0 ]; then

@@ -107,7 +107,23 @@ suites_list() {
 
 suites_default() {
     suites_up rebuild
-    if ! tests_have_failed "$TESTS_TIMES"; then suites_all; fi
+    if tests_have_failed "$TESTS_TIMES"; then return; fi
+    leftovers_drop
+    suites_all
+    leftovers_check
+}
+
+# Drops what the scripts of earlier runs have left in HBase, such as killed ones or those of another release.  If that
+# fails, leftovers_check names them.
+leftovers_drop() { printf 'drop-all\ttap_\n' | htool run - >"$(test_log leftovers)" 2>&1 || true; }
+
+# Fails the run if a script has left a table, a snapshot or a namespace in HBase, and names them.
+leftovers_check() {
+    local log found begin=$SECONDS
+    log=$(test_log leftovers)
+    if found=$(printf 'list-all\ttap_\n' | htool run - 2>"$log") && [ -z "$found" ]; then return; fi
+    sed 's/^/not ok - left in HBase: /' <<<"${found:-unknown, since HTool has failed}" >>"$log"
+    test_left leftovers 0 1 $((SECONDS - begin))
 }
 
 suites_all() {
