@@ -9,9 +9,9 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableNewerHBase;
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(raw_reads_omit_expired_cells release_is_before wait_for);
 use HTableUtils qw(outcome);
-use List::Util qw(min);
 use Test::More;
 
 my $newer = HTableNewerHBase->start;
@@ -74,21 +74,13 @@ sub check_writes
 	return $db->do('RESET htable_fdw.write_mode');
 }
 
-# Returns the fewest RPCs of three runs, since one may renew a cached answer.
-sub rpcs_of
-{
-	my ($sql, $server) = @_;
-	my $calls = "SELECT sum(calls) FROM htable_stat_servers WHERE server_name = '$server'";
-	return min map { my $before = outcome($db, $calls); $db->do($sql); outcome($db, $calls) - $before } 1 .. 3;
-}
-
 my %rpcs;
 for my $server (qw(hbase newer))
 {
 	my %hbase = map { $_ => $server eq 'newer' ? $_ : $t->table("$_$$") } qw(token plain);
 	create_tables($server, %hbase);
 	$db->do(q{SET htable_fdw.write_mode = 'transaction'});
-	$rpcs{$server} = { map { $_->[0] => rpcs_of($_->[1], $server) }
+	$rpcs{$server} = { map { $_->[0] => rpcs_of($db, $_->[1], server => $server) }
 		[ update => q{UPDATE plain SET uses = 1 WHERE id = 'live2'} ],
 		[ batch => q{UPDATE plain SET uses = uses + 1 WHERE id LIKE 'live%'} ],
 		[ insert => q{INSERT INTO plain VALUES ('x' || random(), 'new', 1)} ],

@@ -7,6 +7,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableSwitches qw(set_switches);
 use HTableTest qw(put release_is_before wait_for);
 use HTableUtils qw(outcome);
@@ -159,15 +160,6 @@ SKIP:
 
 # ---- calls ----
 
-sub calls
-{
-	my ($sql) = @_;
-	my $count = sub { $db->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()') };
-	my $before = $count->();
-	$db->do($sql =~ s/@/k$case/gr);
-	return $count->() - $before;
-}
-
 # Before HBase 2.3 COMMIT always looks up a row that it changes.  The first change detects the server's release.
 my $change = release_is_before('2.3') ? 3 : 2;
 $db->do($_) for "INSERT INTO t VALUES ('warm', 'old', 1)", "DELETE FROM t WHERE k = 'warm'";
@@ -180,10 +172,13 @@ for my $try ([ "INSERT INTO t $values", 2, 3 ], [ "SELECT FROM t WHERE k = '\@'"
 	my @made;
 	for my $switches (qw(on off))
 	{
-		$case++;
-		$db->do("INSERT INTO t VALUES ('k$case', 'old', 1)") if $sql ne "INSERT INTO t $values";
-		set_switches($db, $switches);
-		push @made, calls($sql);
+		my $prepare = sub {
+			$case++;
+			$db->do("INSERT INTO t VALUES ('k$case', 'old', 1)") if $sql ne "INSERT INTO t $values";
+			set_switches($db, $switches);
+		};
+		push @made, rpcs_of($db, sub { $db->do($sql =~ s/@/k$case/gr) },
+			before => $prepare, enough => $expected[@made]);
 	}
 	is("@made", "@expected", "calls with and without shortcuts: $sql");
 }

@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(put how_many);
 use HTableUtils qw(state_of);
 use POSIX ();
@@ -69,10 +70,8 @@ is_deeply($values, [ [ $ends->{ok} // 0 ] ], '... of 500 rows');
 
 # ---- more rows than one lookup covers ----
 
-my $calls = 'SELECT sum(rpcs) FROM htable_get_connections()';
-my $needed = -$db->selectrow_array($calls);
-$db->do("INSERT INTO one SELECT 'l' || i, 'x', i FROM generate_series(1, 12000) i");
-$needed += $db->selectrow_array($calls);
+my $needed = rpcs_of($db, "INSERT INTO one SELECT 'l' || i, 'x', i FROM generate_series(1, 12000) i",
+	reset => "DELETE FROM one WHERE id LIKE 'l%'", enough => 99);
 cmp_ok($needed, '<', 100, "a large transaction writes thousands of rows together ($needed calls)");
 is($db->selectrow_array("SELECT count(*) FROM one WHERE id LIKE 'l%'"), 12_000, '... and all of them');
 

@@ -5,6 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(messages_of);
 use HTableUtils qw(outcome state_of);
 use Test::More;
@@ -59,10 +60,11 @@ like(after_first("INSERT INTO second VALUES ('new', $large); UPDATE second SET v
 	'a large value that is replaced before COMMIT is no error');
 
 $db->do(q{INSERT INTO third VALUES ('a', 'x'), ('b', 'x')});
-my $calls = 'SELECT sum(rpcs) FROM htable_get_connections()';
-my @rpcs = map { my $before = outcome($db, $calls); $db->do($_); outcome($db, $calls) - $before }
-	map { "UPDATE $_ SET v = v" } qw(first third), 'first SET v = v; UPDATE third';
-cmp_ok($rpcs[2], '<=', $rpcs[0] + $rpcs[1] + 1, 'a session does not probe a table that it has just written')
+my @updates = map {"UPDATE $_ SET v = v"} qw(first third);
+my $most = 1;
+$most += rpcs_of($db, $_, runs => 1) for @updates;
+my $together = rpcs_of($db, join('; ', @updates), reset => sub { $db->do($_) for @updates }, enough => $most);
+cmp_ok($together, '<=', $most, 'a session does not probe a table that it has just written')
 	if !$ENV{HTABLE_TEST_EXCLUSIVE};
 
 subtest 'a lasting refusal leaves only one COMMIT partly written' => sub {

@@ -7,6 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableNode qw(eventually);
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(how_many);
 use HTableUtils qw(outcome pick state_of);
 use HTableWorkers;
@@ -79,22 +80,11 @@ is($pg->value(q{SELECT sum(bad) FROM htable_check_table('job')}), 0, 'no entry i
 sub rpcs_of_writes
 {
 	my ($name) = @_;
-	my $count = 'SELECT sum(calls) FROM htable_stat_servers';
 	my @writes = (qq{INSERT INTO $name VALUES (#, 't#', 'open')}, qq{UPDATE $name SET token = 'u#' WHERE id = #},
 		qq{UPDATE $name SET email = 'e' WHERE id = #}, qq{DELETE FROM $name WHERE id = #},
 		qq{INSERT INTO $name VALUES (#, 'v#', 'open') ON CONFLICT DO NOTHING});
-	my @least;
-	for my $id (1 .. 4)
-	{
-		for my $i (0 .. $#writes)
-		{
-			my $before = $pg->value($count);
-			$pg->run($writes[$i] =~ s/#/$id/gr);
-			my $rpcs = $pg->value($count) - $before;
-			$least[$i] = $rpcs if $rpcs < ($least[$i] // $rpcs + 1);
-		}
-	}
-	return "@least";
+	return join ' ', map { my $sql = $_; rpcs_of($pg->db, sub { $pg->run($sql =~ s/#/$_[0]/gr) }, server => 'hbase') }
+		@writes;
 }
 
 create('plain', '(token)');

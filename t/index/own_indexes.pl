@@ -7,6 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMove qw(dump_of value);
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(messages_of put wait_for);
 use HTableUtils qw(outcome plan_of state_of);
 use Test::More;
@@ -23,11 +24,11 @@ sub entries { my ($index) = @_; return join ' ', map { (split /\t/)[0] } $t->hto
 sub leftovers { return value($db, q{SELECT count(*) FROM htable_indexes WHERE state = 'unused'}) }
 sub violations { return value($db, q{SELECT sum(bad) FROM htable_check_table('small')}) }
 
-# Returns how much a counter of this database's server grows during a statement.
-sub cost
+# Returns the rows that a statement reads from this database's server.
+sub rows_read
 {
-	my ($counter, $sql) = @_;
-	my $sum = "SELECT sum($counter) FROM htable_stat_servers WHERE server_name = 'hbase'";
+	my ($sql) = @_;
+	my $sum = "SELECT sum(rows_read) FROM htable_stat_servers WHERE server_name = 'hbase'";
 	my $before = value($db, $sum);
 	$db->do($sql);
 	return value($db, $sum) - $before;
@@ -140,11 +141,12 @@ $t->{guard}->do("DROP DATABASE $copy_name WITH (FORCE)");
 is(state_of($db, 'UPDATE t SET a = -1 WHERE id = 1'), '', 'DROP INDEX in a copy of the database spares the original');
 like(messages_of($db, 'CREATE TEMP TABLE alike (LIKE t INCLUDING ALL)'), qr/not copied/, 'LIKE warns of the indexes');
 like(plan_of($db, 'SELECT * FROM t WHERE a = 7'), qr/found by index by_a(?!.*Not Used)/s, 'a restored index is used');
-cmp_ok(cost('rows_read', 'SELECT * FROM t WHERE a = 8'), '<=', 50, 'a search for ten rows examines at most 50');
-cmp_ok(cost('rows_read', q{DO $$ BEGIN FOR i IN 1 .. 100 LOOP UPDATE t SET u = 'v' || i WHERE u = 'u' || i;
+cmp_ok(rows_read('SELECT * FROM t WHERE a = 8'), '<=', 50, 'a search for ten rows examines at most 50');
+cmp_ok(rows_read(q{DO $$ BEGIN FOR i IN 1 .. 100 LOOP UPDATE t SET u = 'v' || i WHERE u = 'u' || i;
 	END LOOP; END $$}), '<=', 1000, 'a loop of searches and updates is linear');
-cmp_ok(cost('calls', q{INSERT INTO t SELECT i, 'u' || i FROM generate_series(4900, 5100) i
-	ON CONFLICT (u) DO UPDATE SET n = 1}), '<=', 30, 'ON CONFLICT looks its rows up in batches');
+cmp_ok(rpcs_of($db, q{INSERT INTO t SELECT i, 'u' || i FROM generate_series(4900, 5100) i
+	ON CONFLICT (u) DO UPDATE SET n = 1}, server => 'hbase', reset => 'DELETE FROM t WHERE id > 5000', enough => 30),
+	'<=', 30, 'ON CONFLICT looks its rows up in batches');
 
 # ---- UNIQUE ----
 

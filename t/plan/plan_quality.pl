@@ -11,6 +11,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_so_far);
 use HTableTest;
 use HTableUtils qw(outcome plan_of);
 use List::Util qw(min sum0 uniq);
@@ -97,8 +98,6 @@ sub examined_so_far
 	return sum0($t->htool(map { "examined\t" . $t->table($_) } grep { $sql =~ (/^by_/ ? qr/orders/ : qr/\b$_\b/) }
 		keys %tables));
 }
-
-sub rpcs_so_far { return scalar $_[0]->selectrow_array('SELECT coalesce(sum(rpcs), 0) FROM htable_get_connections()') }
 
 # Plans and runs a query.  Returns a hash with the rows that HBase has examined, the work, and the result.
 sub run

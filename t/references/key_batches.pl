@@ -6,6 +6,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(wait_for);
 use HTableUtils qw(outcome state_of);
 use Test::More;
@@ -26,29 +27,28 @@ INSERT INTO entry SELECT n, n FROM generate_series(1, 20000) n; INSERT INTO pair
 SQL
 $db->do("SELECT htable_move('$_', 'hbase', '" . $t->table("$_$$") . q{')}) for qw(entry pair item);
 
-sub rpcs_of
-{
-	my ($sql) = @_;
-	my $count = 'SELECT sum(rpcs) FROM htable_get_connections()';
-	my $before = outcome($db, $count);
-	$db->do($sql);
-	return outcome($db, $count) - $before;
-}
-
 my $rows = 'FROM generate_series(1, 15000, 15) n';
-for my $sql (map({"INSERT INTO link ($_) SELECT n $rows"} qw(entry code late)),
-	"INSERT INTO link (a, b) SELECT n, n $rows", "INSERT INTO item SELECT n, 1, n + 1 $rows",
-	"INSERT INTO item SELECT n + 1, 1 $rows RETURNING id", q{COPY item FROM PROGRAM 'seq -f %g,1,3 20001 21000' CSV},
-	"DELETE FROM entry WHERE id = ANY (ARRAY(SELECT n + 1 $rows))")
+
+# Each statement, and what undoes it if it cannot be repeated.
+my $listed = "ANY (ARRAY(SELECT n + 1 $rows))";
+for my $case (map({ ["INSERT INTO link ($_) SELECT n $rows"] } qw(entry code late)),
+	["INSERT INTO link (a, b) SELECT n, n $rows"], [ "INSERT INTO item SELECT n, 1, n + 1 $rows", 'DELETE FROM item' ],
+	[ "INSERT INTO item SELECT n + 1, 1 $rows RETURNING id", "DELETE FROM item WHERE id = $listed" ],
+	[ q{COPY item FROM PROGRAM 'seq -f %g,1,3 20001 21000' CSV}, 'DELETE FROM item WHERE id > 20000' ],
+	[ "DELETE FROM entry WHERE id = $listed",
+		"INSERT INTO entry SELECT n + 1, n + 1 $rows; INSERT INTO item SELECT n, 1, n + 1 $rows" ])
 {
-	my $rpcs = rpcs_of($sql);
-	cmp_ok($rpcs, '<=', $sql =~ /DELETE/ ? 60 : 30, "$rpcs RPCs: $sql");
+	my ($sql, $reset) = @$case;
+	my $most = $sql =~ /DELETE/ ? 60 : 30;
+	my $rpcs = rpcs_of($db, $sql, reset => $reset, enough => $most);
+	cmp_ok($rpcs, '<=', $most, "$rpcs RPCs: $sql");
 }
 is(outcome($db, 'SELECT count(*) FROM item'), 2000, '... with its cascade');
 my $upsert = 'INSERT INTO item SELECT n, CASE n WHEN %d THEN 9 ELSE 1 END FROM generate_series(20501, 21500) n'
 	. ' ON CONFLICT (id) DO UPDATE SET feed = excluded.feed';
 is(state_of($db, sprintf $upsert, $_), 23503, "a batch of upserts checks row $_") for 20501, 21000, 21001, 21500;
-cmp_ok(rpcs_of(sprintf $upsert, 0), '<=', 30, '... with few RPCs');
+cmp_ok(rpcs_of($db, sprintf($upsert, 0), reset => 'DELETE FROM item WHERE id > 21000', enough => 30), '<=', 30,
+	'... with few RPCs');
 $db->do('CREATE TABLE part (entry int, n int, a int, b text, v int, PRIMARY KEY (entry, n));'
 	. q{ INSERT INTO part VALUES (-1, 1, 1, '1')});
 $db->do($_) for q{SELECT htable_move('part', 'hbase', '} . $t->table("part$$") . q{')},
@@ -60,8 +60,9 @@ $db->do('ALTER TABLE part ADD FOREIGN KEY (entry) REFERENCES entry NOT VALID');
 is(state_of($db, sprintf $set, 'v', -1) . ',' . state_of($db, sprintf $set, 'v', -2), ',23503',
 	'... and checks a column of the row key only in a new row');
 $db->do('DROP FOREIGN TABLE part');
-is(rpcs_of('UPDATE link SET entry = entry'), 0, 'an UPDATE that keeps the values checks nothing');
-cmp_ok(rpcs_of("SET LOCAL htable_fdw.enable_key_batches = off; INSERT INTO link SELECT n $rows LIMIT 100"), '>=', 100,
+is(rpcs_of($db, 'UPDATE link SET entry = entry', enough => 0), 0, 'an UPDATE that keeps the values checks nothing');
+my $unbatched = "SET LOCAL htable_fdw.enable_key_batches = off; INSERT INTO link SELECT n $rows LIMIT 100";
+cmp_ok(rpcs_of($db, $unbatched, runs => 1), '>=', 100,
 	'the switch turns batches off');
 
 # Returns the SQLSTATE of the second statement while the first one's transaction is open.

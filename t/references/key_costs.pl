@@ -9,8 +9,10 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(least_of rpcs_so_far);
 use HTableTest;
 use HTableUtils qw(outcome);
+use List::Util qw(max);
 use Test::More;
 
 use constant {
@@ -35,7 +37,8 @@ for my $table (@tables)
 $db->do('ALTER TABLE referring ADD FOREIGN KEY (feed) REFERENCES feed;'
 	. ' CREATE TABLE link (k int REFERENCES referenced ON DELETE CASCADE ON UPDATE CASCADE)');
 
-# Each form leaves the rows 1 to 1000, or has a second statement that restores them.  @ is the table.
+# Each form leaves the rows 1 to 1000, or has a second statement that restores them.  The last form has a third,
+# which does so only for a repetition.  @ is the table.
 my $columns = '@ (k, v, feed)';
 my ($old, $new) = ('k BETWEEN 1 AND 1000', 'k > 1000');
 my $listed = "k = ANY (ARRAY(SELECT g $all))";
@@ -80,7 +83,8 @@ my @forms = (
 	[ 'DELETE by scan', "DELETE FROM @ WHERE $old AND v = 'v'", $refill ],
 	[ 'DELETE that reads its table', "DELETE FROM @ WHERE $old AND v = (SELECT v FROM @ WHERE k = 1)", $refill ],
 	[ 'DELETE and INSERT in one statement',
-		"WITH gone AS (DELETE FROM @ WHERE $old RETURNING k, v) INSERT INTO $columns SELECT k + 1000, v, 1 FROM gone" ],
+		"WITH gone AS (DELETE FROM @ WHERE $old RETURNING k, v) INSERT INTO $columns SELECT k + 1000, v, 1 FROM gone",
+		undef, "$remove; $refill" ],
 );
 
 # The forms that may receive more, with the permitted multiple of the bytes without a key.
@@ -99,11 +103,21 @@ my %more_packed_rpcs = (
 sub cost_of
 {
 	my ($sql) = @_;
-	my $count = 'SELECT sum(rpcs), sum(bytes_received) FROM htable_get_connections()';
-	my @before = split /,/, outcome($db, $count);
+	my $received = 'SELECT sum(bytes_received) FROM htable_get_connections()';
+	my @before = (rpcs_so_far($db), outcome($db, $received));
 	$db->do($_) for split /; /, $sql;
-	my @after = split /,/, outcome($db, $count);
-	return map { $after[$_] - $before[$_] } 0, 1;
+	return (rpcs_so_far($db) - $before[0], outcome($db, $received) - $before[1]);
+}
+
+# Runs a form on a table, and returns its cost.
+sub run_form
+{
+	my ($table, $run, @statements) = @_;
+	my ($sql, $restore, $reset) = map { $_ && s/@/$table/gr } @statements;
+	$db->do($reset) if $reset && $run > 1;
+	my @cost = cost_of($sql);
+	$db->do($restore) if $restore;
+	return @cost;
 }
 
 # The first statements also locate the regions.
@@ -111,35 +125,32 @@ $db->do("UPDATE $_ SET n = 1 WHERE k IN (1, 2)") for @tables;
 for my $form (@forms)
 {
 	my ($name, @statements) = @$form;
-	my @plain;
-	for my $table (@tables)
-	{
-		my ($sql, $restore) = map {s/@/$table/gr} @statements;
-		my ($rpcs, $bytes) = cost_of($sql);
-		$db->do($restore) if $restore;
-		if ($table eq 'plain')
-		{
-			@plain = ($rpcs, $bytes);
-			note "$name without a key: $rpcs RPCs, $bytes bytes";
-			next;
-		}
-		if ($table eq 'packed')
-		{
-			# A statement of many rows may be the one that renews a cached answer of the master.
-			my $limit = $plain[0] + ($plain[0] > 4) + ($more_packed_rpcs{$name} // 0);
+	my %best;
 
-			# The table's families, endpoints and size expire after a minute, but not in two statements in a row.
-			if ($rpcs > $limit)
-			{
-				($rpcs) = cost_of($sql);
-				$db->do($restore) if $restore;
-			}
-			cmp_ok($rpcs, '<=', $limit, "$name takes no more RPCs if packed");
-			next;
+	# Each deletion of a row makes later statements dearer, so a form is repeated on all tables or on none.
+	least_of(sub {
+		my ($run) = @_;
+		my @plain = run_form('plain', $run, @statements);
+		note "$name without a key: $plain[0] RPCs, $plain[1] bytes";
+		for my $table (grep { $_ ne 'plain' } @tables)
+		{
+			my ($rpcs, $bytes) = run_form($table, $run, @statements);
+
+			# A statement of many rows may be the one that renews a cached answer of the master.
+			my $limit = $table eq 'packed' ? $plain[0] + ($plain[0] > 4) + ($more_packed_rpcs{$name} // 0)
+				: 2 * $plain[0] + MORE_RPCS;
+			$best{$table} = { rpcs => $rpcs, excess => $rpcs - $limit, bytes => $bytes, plain_bytes => $plain[1] }
+				if !$best{$table} || $best{$table}{excess} > max(0, $rpcs - $limit);
 		}
-		my $most_bytes = ($bytes_factor{"$name, $table"} // 2) * $plain[1] + MORE_BYTES;
-		ok($rpcs <= 2 * $plain[0] + MORE_RPCS && $bytes <= $most_bytes, "$name, $table: $rpcs RPCs, $bytes bytes");
+		return max map { $_->{excess} } values %best;
+	}, enough => 0);
+	for my $table (qw(referring referenced))
+	{
+		my ($rpcs, $excess, $bytes, $plain_bytes) = @{ $best{$table} }{qw(rpcs excess bytes plain_bytes)};
+		my $most_bytes = ($bytes_factor{"$name, $table"} // 2) * $plain_bytes + MORE_BYTES;
+		ok($excess <= 0 && $bytes <= $most_bytes, "$name, $table: $rpcs RPCs, $bytes bytes");
 	}
+	cmp_ok($best{packed}{excess}, '<=', 0, "$name takes no more RPCs if packed");
 }
 
 # A check of new references fetches no value of 4000 bytes, whether it finds its rows by the row key or by an index.

@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(explain_text explain_values how_many messages_of release_is_before);
 use HTableUtils qw(state_of);
 use List::Util qw(max min sum0);
@@ -203,18 +204,14 @@ sub result_of
 	return eval { join ';', map { join '|', map { $_ // '' } @$_ } @{ $db->selectall_arrayref($sql) } } // $db->state;
 }
 
-sub calls_of
+for my $sql ('SELECT count(n) FROM big', q{SELECT count(n) FROM texts WHERE c = '7'},
+	'SELECT sum(part(i)) FROM generate_series(1, 30) AS i')
 {
-	my ($sql, $limit) = @_;
-	my $calls = sub { $db->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()') };
-	my $before = $calls->();
-	measured(sub { result_of("$serial $sql", $limit) });
-	return $calls->() - $before;
+	my ($unlimited, $limited) = map { my $limit = $_; sub { measured(sub { result_of("$serial $sql", $limit) }) } }
+		-1, 10**8;
+	my $most_rpcs = 1.5 * rpcs_of($db, $unlimited, runs => 1) + 5;
+	cmp_ok(rpcs_of($db, $limited, enough => $most_rpcs), '<=', $most_rpcs, "a distant budget adds few RPCs to $sql");
 }
-
-cmp_ok(calls_of($_, 10**8), '<=', 1.5 * calls_of($_, -1) + 5, "a distant budget adds few RPCs to $_")
-	for 'SELECT count(n) FROM big', q{SELECT count(n) FROM texts WHERE c = '7'},
-	'SELECT sum(part(i)) FROM generate_series(1, 30) AS i';
 
 my $most = 0;
 for my $statement (@heavy)

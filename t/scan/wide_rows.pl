@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(explain_text explain_values put release_is_before);
 use Test::More;
 
@@ -34,16 +35,8 @@ sub blocks
 
 sub rows { my ($sql) = @_; return join ' ', map { join '|', map { $_ // '-' } @$_ } @{ $db->selectall_arrayref($sql) } }
 
-# EXPLAIN renews the table's size estimate, which expires after a minute.
-sub rpcs
-{
-	my ($sql) = @_;
-	$db->do("EXPLAIN $sql");
-	my $count = 'SELECT sum(rpcs) FROM htable_get_connections()';
-	my $before = $db->selectrow_array($count);
-	$db->do($sql);
-	return $db->selectrow_array($count) - $before;
-}
+# Counts the RPCs of a query that should take one.  What it takes depends on the query before it.
+sub rpcs { my ($sql, $previous) = @_; return rpcs_of($db, $sql, before => $previous, enough => 1) }
 
 sub without
 {
@@ -67,18 +60,18 @@ $db->do(q{INSERT INTO loader SELECT 'r' || i, 'a', i, 'x',
 	FROM generate_series(1, 6) AS i});
 $t->htool(put($table{wide}, 'bare', 'f', 'z', 'z', 1000), put($table{wide}, 'marked', 'f', '_0', 'x', 1000));
 $db->do("SELECT htable_flush('hbase', '$table{wide}'); EXPLAIN TABLE plain; EXPLAIN TABLE mapped");
-$db->do(q{SELECT * FROM plain WHERE k = 'marked'});
 
 my $one = q{SELECT * FROM plain WHERE k = 'r1'};
-is(rpcs(q{SELECT * FROM plain WHERE k = 'absent'}), 1, 'an absent key takes one RPC until a row has been wide');
+my $absent = q{SELECT * FROM plain WHERE k = 'absent'};
+is(rpcs($absent, q{SELECT * FROM plain WHERE k = 'marked'}), 1,
+	'an absent key takes one RPC until a row has been wide');
 cmp_ok(blocks($one), '>', 50, 'the first query walks the wide row');
 cmp_ok(blocks($_), '<', 12, "seeks: $_") for $one, q{SELECT * FROM plain WHERE k IN ('r1', 'r2')},
 	q{SELECT m ->> 'm12000' FROM mapped WHERE k = 'r1'}, q{SELECT note FROM mapped WHERE k = 'r1'};
 cmp_ok(blocks($one, $t->connect), '<', 12, 'a new session knows that the rows are wide');
 cmp_ok(without('projection', sub { blocks($one) }), '>', 50, 'without enable_projection, the row is walked');
 is(rpcs($one), 1, 'a row with the columns takes one RPC');
-rpcs(q{SELECT * FROM plain WHERE k = 'absent'});
-is(rpcs(q{SELECT * FROM plain WHERE k = 'missing'}), 1, 'repeated absent keys take one RPC each');
+is(rpcs(q{SELECT * FROM plain WHERE k = 'missing'}, "$one; $absent"), 1, 'repeated absent keys take one RPC each');
 
 my $keys = q{('absent', 'bare', 'marked', 'r2', 'r3', 'z')};
 for my $sql (
@@ -119,8 +112,8 @@ is(rows(q{SELECT * FROM stray WHERE k = 'outside'}), '', 'a row marker in an und
 
 declare('small', 'wide', "$plain, $map");
 $db->do(q{DELETE FROM loader; INSERT INTO loader (k, n, m) VALUES ('r1', 1, '{"m1": "v"}'); ANALYZE small});
-$db->do(q{SELECT n FROM small WHERE k = 'r1'});
-is(rpcs(q{SELECT n FROM small WHERE k = 'absent'}), 1, 'an absent key takes one RPC if the maps are small');
+is(rpcs(map {"SELECT n FROM small WHERE k = '$_'"} qw(absent r1)), 1,
+	'an absent key takes one RPC if the maps are small');
 
 # ---- 900 recent rows, of which every hundredth has an old cell, and one a deleted recent cell ----
 

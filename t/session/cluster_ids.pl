@@ -10,6 +10,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableLiar;
 use HTableNode qw(eventually);
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(messages_of);
 use HTableUnsent;
 use HTableUtils qw(state_of);
@@ -67,19 +68,18 @@ $pg->run(q{DELETE FROM debit WHERE k < 'a'});
 
 # ---- indexes ----
 
-sub calls { return $pg->value("SELECT sum(calls) FROM htable_stat_servers WHERE server_name = '$_[0]'") }
 sub cost_in_new_session
 {
-	my ($key) = @_;
-	my $before = calls('apart');
-	$pg->session->do("INSERT INTO apart VALUES ('$key')");
-	return calls('apart') - $before;
+	my ($key, %options) = @_;
+	return rpcs_of($pg->db, sub { $pg->session->do("INSERT INTO apart VALUES ('$key$_[0]')") }, server => 'apart',
+		%options);
 }
 
 my $cost = cost_in_new_session('d');
 is(beside(q{INSERT INTO apart VALUES ('e')}, 'CREATE INDEX by_note ON debit (note)'), '',
 	'a build does not wait for a writer of another cluster');
-is(cost_in_new_session('f'), $cost, 'an index in another cluster adds no RPC');
+my $rebuild = sub { $db->do($_) for 'DROP INDEX by_note', 'CREATE INDEX by_note ON debit (note)' };
+is(cost_in_new_session('f', reset => $rebuild, enough => $cost), $cost, 'an index in another cluster adds no RPC');
 is(state_of($db, q{DROP INDEX by_note; SET LOCAL htable_fdw.write_mode = through; INSERT INTO apart VALUES ('g')}), '',
 	'... and its DROP does not stop writes');
 is(beside(q{INSERT INTO bootstrapped VALUES ('e')}, 'CREATE INDEX by_note ON debit (note)'), '55P03',

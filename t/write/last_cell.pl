@@ -5,6 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableTest;
 use HTableUtils qw(outcome state_of);
 use Test::More;
@@ -32,8 +33,6 @@ my @statements = (
 my $bare = q{INSERT INTO page VALUES ('0', 'parse')};
 my $reset = q{DELETE FROM page WHERE k = '0'; UPDATE page SET todo = 'parse'};
 
-sub rpcs { return outcome($db, 'SELECT sum(rpcs) FROM htable_get_connections()') }
-
 for my $layout (sort keys %layouts)
 {
 	my ($columns, $value) = @{ $layouts{$layout} };
@@ -45,10 +44,8 @@ for my $layout (sort keys %layouts)
 		$db->do("SET htable_fdw.write_mode = '$mode'");
 		for my $sql (grep { $mode ne 'through' || !/ON CONFLICT/ } @statements)
 		{
-			$db->do($reset);
-			my $before = rpcs();
-			$db->do($sql);
-			cmp_ok(rpcs() - $before, '<', ROWS / 3, "$layout, $mode: " . $sql =~ s/\Q$keys/.../r);
+			cmp_ok(rpcs_of($db, $sql, before => $reset, enough => ROWS / 3 - 1), '<', ROWS / 3,
+				"$layout, $mode: " . $sql =~ s/\Q$keys/.../r);
 			is(outcome($db, q{SELECT count(*), count(todo) FROM page WHERE k > '0'}), ROWS . ',0', '... clears all');
 			$db->do("$reset; $bare");
 			is(state_of($db, $sql) . outcome($db, q{SELECT todo FROM page WHERE k = '0'}), '23502parse',

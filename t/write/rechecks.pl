@@ -9,8 +9,10 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableTest qw(how_many put);
 use HTableUtils qw(chance outcome pick plan_of);
+use List::Util qw(sum0);
 use Test::More;
 use Time::HiRes qw(sleep);
 
@@ -187,34 +189,43 @@ is(outcome($first, 'COMMIT'), 'SQLSTATE 40001', 'COMMIT still detects another pr
 
 # ---- costs ----
 
-# Returns the RPCs of an UPDATE of 3000 rows, during which another session commits $change.
+# Returns the RPCs of an UPDATE of 3000 rows, during which another session commits $change.  The options are those of
+# rpcs_of.  %runs counts the runs beside each change.
+my %runs;
+
 sub rpcs_beside
 {
-	my ($change) = @_;
-	my $rpcs = 'SELECT sum(rpcs) FROM htable_get_connections()';
+	my ($change, %options) = @_;
 	my $sql = q{UPDATE large SET n = n + 1 + length(pg_advisory_xact_lock(1)::text) + 0 * nextval('evaluations')};
-	$second->do("BEGIN; SELECT pg_advisory_xact_lock(1); $change");
-	$first->do("BEGIN; PREPARE change AS $sql WHERE k <= 3000; EXPLAIN EXECUTE change");
-	my $before = outcome($first, $rpcs);
-	my $statement = start($first, 'EXECUTE change');
-	$second->do('COMMIT');
-	result_of($statement);
-	my $count = outcome($first, $rpcs) - $before;
-	$first->do('COMMIT; DEALLOCATE change');
-	return $count;
+	my $begin = sub {
+		$runs{$change}++;
+		$second->do("BEGIN; SELECT pg_advisory_xact_lock(1); $change");
+		$first->do("BEGIN; PREPARE change AS $sql WHERE k <= 3000; EXPLAIN EXECUTE change");
+	};
+	return rpcs_of($first, sub {
+		my $statement = start($first, 'EXECUTE change');
+		$second->do('COMMIT');
+		result_of($statement);
+	}, before => $begin, after => 'COMMIT; DEALLOCATE change', %options);
 }
 
 $first->do(foreign_table($_, 'k int, n int', 'k', $_) . "; INSERT INTO $_ SELECT generate_series(1, 6000), 0")
 	for qw(large other);
 $first->do('CREATE SEQUENCE evaluations');
-my $alone = rpcs_beside('');
-cmp_ok(rpcs_beside('UPDATE other SET n = 1; UPDATE large SET n = 1 WHERE k = 6000'), '<=', $alone,
+my $alone = rpcs_beside('', runs => 1);
+my $batched = $alone + 25;
+cmp_ok(rpcs_beside('UPDATE other SET n = 1; UPDATE large SET n = 1 WHERE k = 6000', enough => $alone), '<=', $alone,
 	'a large COMMIT on another table causes no second read');
-cmp_ok(rpcs_beside('UPDATE large SET n = 1 WHERE k > 3000'), '<=', $alone + 25, 'one on the same table causes batches');
-is(outcome($first, 'SELECT last_value FROM evaluations'), 3 * 3000, '... and unchanged rows are evaluated once');
-cmp_ok(rpcs_beside("UPDATE large SET n = n + 10 WHERE $_"), '<=', $alone + 25, "rows changed WHERE $_ come in batches")
+cmp_ok(rpcs_beside('UPDATE large SET n = 1 WHERE k > 3000', enough => $batched), '<=', $batched,
+	'one on the same table causes batches');
+is(outcome($first, 'SELECT last_value FROM evaluations'), 3000 * sum0(values %runs),
+	'... and unchanged rows are evaluated once');
+my $raise = 'UPDATE large SET n = n + 10 WHERE';
+cmp_ok(rpcs_beside("$raise $_", enough => $batched), '<=', $batched, "rows changed WHERE $_ come in batches")
 	for 'true', 'k % 10 = 0';
-is(outcome($first, 'SELECT sum(n) FROM large WHERE k <= 3000'), 15 * 3000 + 10 * 300, 'no change is lost');
+is(outcome($first, 'SELECT sum(n) FROM large WHERE k <= 3000'),
+	3000 * sum0(values %runs) + 10 * (3000 * $runs{"$raise true"} + 300 * $runs{"$raise k % 10 = 0"}),
+	'no change is lost');
 
 # ---- workloads without retries ----
 

@@ -6,6 +6,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableRpcs qw(rpcs_of);
 use HTableSkewed;
 use HTableTest;
 use HTableUtils qw(outcome);
@@ -66,11 +67,9 @@ my @seen =
 	1 .. 10;
 is_deeply(\@seen, [ 1 .. 10 ], 'further upserts stay above the first');
 
-$db->do($_) for "INSERT INTO shared VALUES ('k', 1)", 'DELETE FROM shared';
-my $rpcs = 'SELECT sum(rpcs) FROM htable_get_connections()';
-my $before = outcome($db, $rpcs);
-$db->do("INSERT INTO shared VALUES ('k', 2)");
-is(outcome($db, $rpcs) - $before, 1, "after writes with the region server's time, an upsert is a single RPC");
+my $delete = sub { $db->do($_) for "INSERT INTO shared VALUES ('k', 1)", 'DELETE FROM shared' };
+is(rpcs_of($db, "INSERT INTO shared VALUES ('k', 2)", before => $delete, enough => 1), 1,
+	"after writes with the region server's time, an upsert is a single RPC");
 is(outcome($db, 'SELECT n FROM shared'), 2, '... which the marker of a DELETE does not hide');
 for my $mode (qw(through transaction))
 {
@@ -79,9 +78,9 @@ for my $mode (qw(through transaction))
 		"INSERT INTO shared VALUES ('$mode', 3, 3)";
 	is(outcome($db, "SELECT n FROM shared WHERE k = '$mode'"), 3, "it follows an UPDATE of a new row in mode $mode");
 }
-$before = outcome($db, $rpcs);
-$db->do("INSERT INTO shared VALUES ('another', 2)");
-is(outcome($db, $rpcs) - $before, 1, '... which costs the upserts of other rows nothing');
+my $update = sub { $db->do($_) for "INSERT INTO shared VALUES ('u', 1, 1)", "UPDATE shared SET n = 2 WHERE k = 'u'" };
+is(rpcs_of($db, sub { $db->do("INSERT INTO shared VALUES ('another$_[0]', 2)") }, reset => $update, enough => 1), 1,
+	'... which costs the upserts of other rows nothing');
 
 $db->disconnect;
 $pg->start(-900);
