@@ -168,7 +168,6 @@ subtest 'a database that Django migrates' => sub {
 	}
 };
 
-$db->do(q{SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes});
 $db->do("DROP OWNED BY $_ CASCADE; DROP ROLE $_") for $owner, $user;
 $t->finish;
 done_testing();
