@@ -93,7 +93,8 @@ SQL
 		'ALTER FUNCTION label LEAKPROOF', "SET LOCAL ROLE $user; GRANT ALL ON FUNCTION take TO PUBLIC; RESET ROLE",
 		"SET LOCAL ROLE $owner; CREATE FUNCTION own() RETURNS int BEGIN ATOMIC SELECT id FROM ONLY job; END;"
 		. ' RESET ROLE',
-		"SET LOCAL ROLE $owner; CREATE FUNCTION own() RETURNS job LANGUAGE sql AS 'table /* hot */ only job'; RESET ROLE",
+		map({"SET LOCAL ROLE $owner; CREATE FUNCTION own() RETURNS job LANGUAGE sql AS 'table $_'; RESET ROLE"}
+			'/* hot */ only job', 'only /* hot */ "public" . job'),
 		"ALTER FUNCTION label SET app.tenant = 'x'",
 		"SET LOCAL ROLE $owner; CREATE AGGREGATE jobs(job) (sfunc = array_append, stype = job[]); RESET ROLE")
 	{
