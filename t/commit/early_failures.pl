@@ -63,7 +63,8 @@ $db->do(q{INSERT INTO third VALUES ('a', 'x'), ('b', 'x')});
 my @updates = map {"UPDATE $_ SET v = v"} qw(first third);
 my $most = 1;
 $most += rpcs_of($db, $_, runs => 1) for @updates;
-my $together = rpcs_of($db, join('; ', @updates), reset => sub { $db->do($_) for @updates }, enough => $most);
+# A repetition would profit from the first run's probe.
+my $together = rpcs_of($db, join('; ', @updates), runs => 1);
 cmp_ok($together, '<=', $most, 'a session does not probe a table that it has just written')
 	if !$ENV{HTABLE_TEST_EXCLUSIVE};
 

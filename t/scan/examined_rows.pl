@@ -209,7 +209,7 @@ for my $sql ('SELECT count(n) FROM big', q{SELECT count(n) FROM texts WHERE c = 
 {
 	my ($unlimited, $limited) = map { my $limit = $_; sub { measured(sub { result_of("$serial $sql", $limit) }) } }
 		-1, 10**8;
-	my $most_rpcs = 1.5 * rpcs_of($db, $unlimited, runs => 1) + 5;
+	my $most_rpcs = 1.5 * rpcs_of($db, $unlimited, runs => 2) + 5;
 	cmp_ok(rpcs_of($db, $limited, enough => $most_rpcs), '<=', $most_rpcs, "a distant budget adds few RPCs to $sql");
 }
 

@@ -115,11 +115,24 @@ suites_default() {
 
 # Drops what the scripts of earlier runs have left in HBase, such as killed ones or those of another release.  If that
 # fails, leftovers_check names them.
-leftovers_drop() { printf 'drop-all\ttap_\n' | htool run - >"$(test_log leftovers)" 2>&1 || true; }
+leftovers_drop() {
+    if scripts_are_running; then return; fi
+    printf 'drop-all\ttap_\n' | htool run - >"$(test_log leftovers)" 2>&1 || true
+}
+
+# Do scripts of another run use this sandbox?  Each holds a lock of HTableTest.
+scripts_are_running() {
+    [ "$(psql -XAtc "SELECT count(*) > 0 FROM pg_locks
+        WHERE locktype = 'advisory' AND classid = hashtext('htable_fdw tap')::oid" 2>/dev/null)" = t ]
+}
 
 # Fails the run if a script has left a table, a snapshot or a namespace in HBase, and names them.
 leftovers_check() {
     local log found begin=$SECONDS
+    if scripts_are_running; then
+        echo "other tests use this sandbox, so their tables are not checked"
+        return
+    fi
     log=$(test_log leftovers)
     if found=$(printf 'list-all\ttap_\n' | htool run - 2>"$log") && [ -z "$found" ]; then return; fi
     sed 's/^/not ok - left in HBase: /' <<<"${found:-unknown, since HTool has failed}" >>"$log"
