@@ -82,7 +82,7 @@ LANGUAGE sql STRICT STABLE SET search_path = pg_catalog, pg_temp AS $$
            UNION ALL SELECT p.tableoid, p.oid FROM pg_proc p JOIN pg_language l ON l.oid = prolang
                       WHERE p.oid = objid AND proowner = s.relowner AND prokind IN ('f', 'p') AND refobjsubid >= 0
                         AND CASE WHEN prokind <> 'a' THEN pg_get_functiondef(p.oid) !~* format(
-                              E'\\mONLY\\M([\\s(]|/[*].*[*]/|--[^\\n]*|("[^"]*"|\\w+)\\s*[.])*"?%s\\M',
+                              E'\\mONLY\\M([\\s(]|/[*].*[*]/|--[^\\n]*\\n|("[^"]*"|[^\\s.]+)\\s*[.])*"?%s\\M',
                               regexp_replace(s.relname, E'\\W', '.', 'g')) END
                         AND NOT EXISTS (SELECT FROM unnest(proconfig) c, split_part(c, '=', 1) AS parameter
                                          WHERE NOT has_parameter_privilege(proowner, parameter, 'SET') AND NOT EXISTS (

@@ -94,7 +94,7 @@ SQL
 		"SET LOCAL ROLE $owner; CREATE FUNCTION own() RETURNS int BEGIN ATOMIC SELECT id FROM ONLY job; END;"
 		. ' RESET ROLE',
 		map({"SET LOCAL ROLE $owner; CREATE FUNCTION own() RETURNS job LANGUAGE sql AS 'table $_'; RESET ROLE"}
-			'/* hot */ only job', 'only /* hot */ "public" . job'),
+			'/* hot */ only job', 'only /* hot */ "public" . job', "only -- hot\njob"),
 		"ALTER FUNCTION label SET app.tenant = 'x'",
 		"SET LOCAL ROLE $owner; CREATE AGGREGATE jobs(job) (sfunc = array_append, stype = job[]); RESET ROLE")
 	{

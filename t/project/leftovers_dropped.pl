@@ -54,12 +54,17 @@ set -euo pipefail
 LOGS=$(mktemp -d); trap 'rm -r "$LOGS"' EXIT
 . "$ROOT/tools/sandbox/tests.sh"; . "$ROOT/tools/sandbox/suites.sh"
 say() { :; }; htool() { cat >/dev/null; echo "$LEFT"; }
+if [ -z "${SEES_SCRIPTS:-}" ]; then scripts_are_running() { false; }; fi
 tests_begin; leftovers_check 2>&1; tests_sum "$TESTS_TIMES"
 SH
 	return join '', readline $out;
 }
 like(sandbox_failures('table tap_a'), qr/left in HBase: table tap_a\n0 passed, 1 failed/, 'a leftover fails the run');
 is(sandbox_failures(), "0 passed, 0 failed\n", '... and nothing else does');
+{
+	local $ENV{SEES_SCRIPTS} = 1;
+	like(sandbox_failures('table tap_a'), qr/not checked\n0 passed, 0 failed/, "... not even a running script's table");
+}
 
 $t->htool("drop\t$similar");
 done_testing();
