@@ -95,6 +95,9 @@ sub use_other_rows
 	$session = $pg->session;
 	my $state = state_of($session, "SET lock_timeout = '1ms'; SELECT FROM item WHERE id IN ($id, $id + 2);"
 		. " SELECT FROM item WHERE code = $id; UPDATE item SET visits = visits + 1 WHERE id = $id");
+
+	# Two sessions may extend htable_undo at once, and that lock concerns no row.
+	return 'skipped 1' if $state eq '55P03' && $session->errstr =~ /storing the old version/;
 	return $state ? "failed $state: " . $session->errstr =~ tr/\n/ /r : 'passed 1';
 }
 
