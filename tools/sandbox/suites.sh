@@ -245,7 +245,7 @@ suites_open_rest() {
     suite_part scripts_waiting suite_scripts_waiting
     lanes_wait fakes
     if [ "$SUITES_FULL" = yes ]; then suite_part scripts_long scripts_queue long; fi
-    lane test_tools gives_way 19 suite_part test_tools tests_queue_group test_tools
+    lane test_tools gives_way 5 suite_part test_tools tests_queue_group test_tools
     suite_part scripts_alone suite_scripts_alone
     lanes_wait
 }
