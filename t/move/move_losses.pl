@@ -102,7 +102,7 @@ subtest 'a subscriber truncates only its own tables' => sub {
 	ok(eventually(sub { $pg->logged =~ /a subscription cannot truncate/ }), "that of the publisher's table fails");
 	is($pg->value('SELECT count(*) FROM item'), 2, '... which keeps its rows');
 	$pg->run("ALTER DATABASE $subscriber->{pg_db} SET htable_fdw.replicated_truncate = on");
-	ok(eventually(sub { $pg->value('SELECT count(*) FROM item') == 0 }), 'a setting allows it');
+	ok(eventually(sub { outcome($pg->db, 'SELECT count(*) FROM item') eq '0' }), 'a setting allows it');
 	$subscriber->do('ALTER SUBSCRIPTION s DISABLE');
 };
 
