@@ -114,6 +114,7 @@ SELECT htable_add_parent('post', 'stored_post'), htable_add_parent('tag');
 ALTER TABLE post RENAME CONSTRAINT post_pkey TO post_key; COMMENT ON CONSTRAINT post_key ON post IS 'key';
 CREATE INDEX only_shown ON ONLY post (title); COMMENT ON INDEX only_shown IS 'shown';
 ALTER TABLE post REPLICA IDENTITY FULL; COMMENT ON FOREIGN TABLE stored_post IS 'stored';
+ALTER TABLE ONLY post ALTER title SET STORAGE MAIN;
 ALTER TABLE ONLY post ALTER n SET STATISTICS 500, ALTER n SET (n_distinct_inherited = 7);
 GRANT DELETE, UPDATE (n) ON stored_post TO $user WITH GRANT OPTION; GRANT SELECT ON stored_post TO PUBLIC;
 CREATE FUNCTION posts() RETURNS SETOF post LANGUAGE sql AS 'TABLE post'
@@ -125,13 +126,17 @@ SQL
 	is(state_of($db, 'INSERT INTO post VALUES (5000000000)'), '22003', 'ROLLBACK undoes it');
 	is(state_of($db, "$widen, $_"), '42P16', "... and $_ needs a statement of its own")
 		for 'DROP CONSTRAINT IF EXISTS post_key', 'DROP n';
-	like(said_by('CREATE TRIGGER own BEFORE UPDATE ON stored_post FOR EACH ROW EXECUTE FUNCTION'
-		. " suppress_redundant_updates_trigger(); $widen"), qr/Trigger "own"/, 'no trigger passes to the parent');
+	like(said_by("$_; $widen"), qr/differs from it by (?:\w+ own\b|default value)/, "the parent does not get: $_")
+		for 'CREATE TRIGGER own BEFORE UPDATE ON stored_post FOR EACH ROW EXECUTE FUNCTION'
+		. ' suppress_redundant_updates_trigger()', 'ALTER TABLE stored_post ADD CONSTRAINT own CHECK (true)',
+		'CREATE VIEW own AS SELECT title FROM stored_post', 'ALTER TABLE stored_post ALTER n SET DEFAULT 9';
 	is(said_by($widen), '', 'an 8-byte key widens');
 	is($schema->(), $before, '... and nothing else changes');
 	is(outcome($db, q{INSERT INTO post VALUES (5000000000), (DEFAULT); INSERT INTO vote VALUES (5000000000);}
 		. ' SELECT id FROM posts()'), '1; 2; 5000000000', '... it takes large values, and its sequence goes on');
 	is(state_of($db, 'INSERT INTO vote VALUES (7)'), '23503', '... and the foreign key holds');
+	$db->do('ALTER TABLE tag REPLICA IDENTITY USING INDEX tag_pkey; ALTER TABLE tag ALTER name TYPE varchar(6)');
+	ok(value($db, q{SELECT indisreplident FROM pg_index WHERE indrelid = 'tag'::regclass}), 'a replica identity stays');
 	$db->do('ALTER TABLE tag DROP CONSTRAINT tag_pkey');
 	is(said_by('ALTER TABLE tag ALTER name TYPE text'), '', 'so does a string');
 	is(value($db, q{SELECT count(*) FROM pg_index WHERE indrelid = 'tag'::regclass}), 0, '... whose key stays dropped');
