@@ -57,6 +57,8 @@ subtest 'a restored copy changes no original' => sub {
 		"$declare 'transaction', exclusive 'true'); CREATE INDEX ON original (v)",
 		map { ("$declare 'through'); $_", "$declare 'transaction'); $_") } 'TRUNCATE original', 'DELETE FROM original',
 		q{INSERT INTO original VALUES ('k', 'v')}, q{UPDATE original SET v = 'v' WHERE k = '\x80000001'};
+	like(said($copy, "CREATE TABLE new (id int PRIMARY KEY); SELECT htable_move('new', 'hbase', '$item')"),
+		qr/^42P07 (?!.*htable_drop_table).*of which this one is a copy/s, "a move's hint does not drop one");
 	$copy->do("$declare 'transaction')");
 	is(outcome($copy, 'SELECT count(*) FROM original'), 20, 'it can read an original');
 	$copy->do('DROP FOREIGN TABLE original, item');
