@@ -416,6 +416,8 @@ htable_index_drop(Oid relid, const char *name, bool concurrently)
 		index->is_invalid = true;
 		htable_index_store(relid, name, index);
 		commit_and_wait(relid, AccessExclusiveLock);
+		/* The writers that follow do not test the predicate locks on its entries. */
+		htable_promote_predicate_locks(relid);
 	}
 	htable_index_store(relid, name, NULL);
 	if (concurrently)
@@ -506,7 +508,7 @@ report_unserved_searches(Oid relid, const HtableIndexDefinition *index)
 	if (index->expressions != NIL)
 		ereport(WARNING,
 				(errmsg("index \"%s\" enforces uniqueness, but serves no search by its expressions", index->name),
-				 errdetail("Such searches may scan foreign table \"%s\".", get_rel_name(relid)),
+				 errdetail("Such searches may scan the foreign table."),
 				 errhint("Index a stored generated column, and search that.")));
 	if (index->predicate == NULL || index->is_unique)
 		return;

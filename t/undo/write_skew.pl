@@ -173,6 +173,8 @@ subtest 'what a write has read counts even if COMMIT writes nothing of it' => su
 		[ 'SELECT FROM second WHERE g = 1 AND id = 4 FOR KEY SHARE; SELECT n FROM salted WHERE g = 1 AND id = 4',
 			'UPDATE salted SET n = 9 WHERE g = 1 AND id = 4' ],
 		[ "$insert; DELETE FROM t WHERE id = 5001", 'INSERT INTO t VALUES (5001)' ],
+		(map { [ $_, 'INSERT INTO t VALUES (7)' ] } $delete, "$upsert id = 5001",
+			map {"$upsert n = t.n - 1; $_"} "$delete AND n = 0", $new_key),
 		[ 'INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING; UPDATE t SET u = -5 WHERE id = 5002', $insert ])
 	{
 		reset_rows();
@@ -212,6 +214,42 @@ subtest 'predicate locks outlast DDL' => sub {
 	is(skew_around($read, 'SELECT', 'DROP FOREIGN TABLE small'), '40001', 'DROP FOREIGN TABLE');
 	is(skew_around($read, q{SELECT htable_move_back('small')}, $write), '40001', 'htable_move_back');
 	$reader->do('RESET enable_seqscan');
+};
+
+sub is_waiting_for { return $reader->selectrow_array("SELECT $_[0]{pg_pid} = ANY (pg_blocking_pids($admin->{pg_pid}))") }
+
+subtest 'predicate locks outlast index commands that admit readers or writers' => sub {
+	my $read = "$begin; SELECT FROM t WHERE g = 77; INSERT INTO flag VALUES (1); COMMIT";
+	my $other = $t->connect;
+	$admin->do('CREATE INDEX ON t (g)');
+	reset_rows();
+	is(play($writer => "$begin; SELECT FROM flag", $admin => 'BEGIN; REINDEX INDEX t_g_idx', $reader => $read,
+			$admin => 'COMMIT', $writer => "$insert; COMMIT"), '40001', 'REINDEX');
+	for my $command (qw(REINDEX DROP))
+	{
+		reset_rows();
+		$writer->do("$begin; SELECT FROM flag");
+		$reader->do($read);
+		$other->do('BEGIN; SELECT FROM t WHERE id = 1');
+		$admin->do("$command INDEX CONCURRENTLY t_g_idx", { pg_async => PG_ASYNC });
+		wait_for(120, sub { is_waiting_for($other) }) or die "$command does not wait for the reader\n";
+		$writer->do($insert);
+		$other->do('COMMIT');
+		wait_for(120, sub { is_waiting_for($writer) }) or die "$command does not wait for the writer\n";
+		is(play($writer => 'COMMIT'), '40001', "$command INDEX CONCURRENTLY");
+		$admin->pg_result;
+	}
+};
+
+subtest 'a unique value counts as read although no row lock was left for it' => sub {
+	reset_rows();
+	$admin->do('CREATE TABLE ballast (id int PRIMARY KEY); INSERT INTO ballast SELECT generate_series(1, 10500)');
+	move('ballast');
+	is(play($writer => "$begin; SELECT FROM flag",
+			$reader => "$begin; SET LOCAL htable_fdw.shared_row_locks = 0; SELECT FROM ballast FOR UPDATE;"
+			. ' INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING', $writer => "$insert; COMMIT",
+			$reader => 'UPDATE t SET u = -5 WHERE id = 5002; INSERT INTO flag VALUES (1); COMMIT'),
+		'40001', 'a value that is withdrawn later');
 };
 
 subtest 'the first write to a table without mvcc gets a notice' => sub {
