@@ -126,7 +126,7 @@ SQL
 	is(state_of($db, 'INSERT INTO post VALUES (5000000000)'), '22003', 'ROLLBACK undoes it');
 	is(state_of($db, "$widen, $_"), '42P16', "... and $_ needs a statement of its own")
 		for 'DROP CONSTRAINT IF EXISTS post_key', 'DROP n';
-	like(said_by("$_; $widen"), qr/differs from it by (?:\w+ own\b|default value)/, "the parent does not get: $_")
+	like(said_by("$_; $widen"), qr/differs from it by (?:\w+ \S*own\b|default value)/, "the parent does not get: $_")
 		for 'CREATE TRIGGER own BEFORE UPDATE ON stored_post FOR EACH ROW EXECUTE FUNCTION'
 		. ' suppress_redundant_updates_trigger()', 'ALTER TABLE stored_post ADD CONSTRAINT own CHECK (true)',
 		'CREATE VIEW own AS SELECT title FROM stored_post', 'ALTER TABLE stored_post ALTER n SET DEFAULT 9';
