@@ -76,6 +76,10 @@ step('an import', owner => 8000,
 	'ANALYZE stock, item', 'SELECT count(v) FROM stock');
 step('a list of keys', reader => 2000,
 	q{SELECT count(v) FROM item WHERE k = ANY (ARRAY(SELECT 'k' || generate_series(10001, 18000, 4)))});
+step('a time window', owner => 8000,
+	q{CREATE FOREIGN TABLE dated (k text COLLATE "C", n int, at timestamptz OPTIONS (column ':timestamp')) SERVER hbase
+		OPTIONS (table_name 'stock', key 'k', family 'cf')},
+	q{SELECT count(n) FROM dated WHERE at BETWEEN now() - interval '1 h' AND now() + interval '1 min'});
 step('a parallel scan', reader => 256_000,
 	map({"SET $_ = 0"} qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size)),
 	'SELECT sum(length(md5(v))) FROM item');
@@ -138,6 +142,22 @@ step('a writer beside a report', owner => 60, 'UPDATE ticket SET price = 10 * pr
 is(outcome($report, 'SELECT sum(price) FROM ticket'), 6, '... which keeps its snapshot');
 $report->disconnect;
 
+step('an upsert by a unique index with a predicate and an expression', owner => '1,f',
+	'CREATE TABLE job (id int PRIMARY KEY, name text, state text, body text)',
+	q{CREATE UNIQUE INDEX ON job (lower(name)) WHERE state = 'new'},
+	q{INSERT INTO job SELECT n, 'J' || n, 'new', CASE WHEN n < 9 THEN repeat(md5(n::text), 200) END
+		FROM generate_series(1, 15000) n},
+	q{SELECT ext.htable_move('job', 'hbase')},
+	q{INSERT INTO job VALUES (0, 'j1', 'new') ON CONFLICT (lower(name)) WHERE state = 'new'
+		DO UPDATE SET name = excluded.name RETURNING id, CASE WHEN xmax = 0 THEN 't' ELSE 'f' END});
+step('a purge with borrowed row locks', owner => 14_000, 'DELETE FROM job WHERE id > 1000');
+my @rivals = map { $pg->session('app', 'owner') } 1 .. 2;
+$_->do('BEGIN ISOLATION LEVEL SERIALIZABLE; SET LOCAL idle_in_transaction_session_timeout = 0;'
+	. q{ SELECT FROM job WHERE lower(name) IN ('j1', 'j2') AND state = 'new'}) for @rivals;
+like(join(' ', map { outcome($rivals[ $_ - 1 ], "UPDATE job SET state = 'done' WHERE id = $_; COMMIT") } 1 .. 2),
+	qr/^0 SQLSTATE 40001$/, 'write skew fails in SERIALIZABLE');
+$_->disconnect for @rivals;
+
 step('a cascade', owner => '1001; 502', 'UPDATE event SET id = 502 WHERE id = 2', 'TABLE remark');
 
 # ---- copies ----
@@ -156,6 +176,7 @@ step("... and two that together exceed HBase's limit on requests", owner => 2_60
 	map {"UPDATE event SET body = repeat('x', $_) WHERE id = 1 RETURNING length(body)"} 1_800_000, 2_600_000);
 step('... and is restored', postgres => 3001, q{CALL ext.htable_restore('restored', force => true)},
 	'SELECT sum(stock) FROM part');
+step('... with its partial index', owner => qr/^SQLSTATE 23505/, q{INSERT INTO job VALUES (0, 'j2', 'new')});
 step('moving back', owner => 1303, map({"SELECT ext.htable_$_('event')"} qw(remove_parent move_back)),
 	'SELECT count(*) FROM event');
 
