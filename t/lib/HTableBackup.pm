@@ -119,7 +119,8 @@ sub faults
 		my %queries = (
 			'rows differ' => "SELECT count(*) FROM $table t FULL JOIN ${table}_twin w USING (id)"
 				. ' WHERE ROW(t.*)::text IS DISTINCT FROM ROW(w.*)::text',
-			'rows lack entries' => "SELECT coalesce(sum(bad), 0) FROM htable_check_table('$table', NULL)");
+			'rows lack entries' => "SELECT coalesce(sum(bad), 0) FROM htable_check_table(coalesce("
+				. "(SELECT relid FROM pg_partition_tree('$table') WHERE isleaf), '$table'), NULL)");
 		for my $what (sort keys %queries)
 		{
 			my $count = $db->selectrow_array($queries{$what});
