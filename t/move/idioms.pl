@@ -129,13 +129,17 @@ SQL
 	like(said_by("$_; $widen"), qr/differs from it by (?:\w+ \S*own\b|default value)/, "the parent does not get: $_")
 		for 'CREATE TRIGGER own BEFORE UPDATE ON stored_post FOR EACH ROW EXECUTE FUNCTION'
 		. ' suppress_redundant_updates_trigger()', 'ALTER TABLE stored_post ADD CONSTRAINT own CHECK (true)',
-		'CREATE VIEW own AS SELECT title FROM stored_post', 'ALTER TABLE stored_post ALTER n SET DEFAULT 9';
+		'CREATE VIEW own AS SELECT title FROM stored_post', 'ALTER TABLE stored_post ALTER n SET DEFAULT 9',
+		'CREATE FUNCTION own(stored_post) RETURNS int RETURN 1';
 	is(said_by($widen), '', 'an 8-byte key widens');
 	is($schema->(), $before, '... and nothing else changes');
 	is(outcome($db, q{INSERT INTO post VALUES (5000000000), (DEFAULT); INSERT INTO vote VALUES (5000000000);}
 		. ' SELECT id FROM posts()'), '1; 2; 5000000000', '... it takes large values, and its sequence goes on');
 	is(state_of($db, 'INSERT INTO vote VALUES (7)'), '23503', '... and the foreign key holds');
-	$db->do('ALTER TABLE tag REPLICA IDENTITY USING INDEX tag_pkey; ALTER TABLE tag ALTER name TYPE varchar(6)');
+	$db->do('ALTER TABLE tag REPLICA IDENTITY USING INDEX tag_pkey; ALTER TABLE ONLY tag ALTER name SET STORAGE MAIN;'
+		. ' ALTER TABLE tag ALTER name TYPE varchar(6)');
+	is(value($db, q{SELECT attstorage FROM pg_attribute WHERE attrelid = 'tag'::regclass AND attname = 'name'}), 'x',
+		'a new type resets its storage');
 	ok(value($db, q{SELECT indisreplident FROM pg_index WHERE indrelid = 'tag'::regclass}), 'a replica identity stays');
 	$db->do('ALTER TABLE tag DROP CONSTRAINT tag_pkey');
 	is(said_by('ALTER TABLE tag ALTER name TYPE text'), '', 'so does a string');
