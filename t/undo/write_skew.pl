@@ -216,7 +216,10 @@ subtest 'predicate locks outlast DDL' => sub {
 	$reader->do('RESET enable_seqscan');
 };
 
-sub is_waiting_for { return $reader->selectrow_array("SELECT $_[0]{pg_pid} = ANY (pg_blocking_pids($admin->{pg_pid}))") }
+sub is_waiting_for
+{
+	return $reader->selectrow_array("SELECT $_[0]{pg_pid} = ANY (pg_blocking_pids($admin->{pg_pid}))");
+}
 
 subtest 'predicate locks outlast index commands that admit readers or writers' => sub {
 	my $read = "$begin; SELECT FROM t WHERE g = 77; INSERT INTO flag VALUES (1); COMMIT";
