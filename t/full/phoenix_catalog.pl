@@ -169,8 +169,8 @@ like(answer('DELETE FROM views.longer'), qr/^0A000 .*outside the view/s, '... an
 like($notices, qr/skipped Phoenix view "TAPCAT.WIDER".*\n.*\nHINT: .*LIMIT TO/, 'one that only adds cells is skipped');
 $db->do(sprintf $import, 'LIMIT TO (wider)');
 is(answer(q{SELECT extra FROM views.wider WHERE kind = 'w'}), 'extra', '... unless LIMIT TO names it');
-phoenix('CREATE VIEW @NAMED (NAME VARCHAR PRIMARY KEY) AS SELECT * FROM @KINDS WHERE KIND = \'n\'',
-	q{UPSERT INTO @NAMED (NR, NAME) VALUES (4, 'a long name')});
+phoenix('CREATE VIEW @TEXT_KEY (NAME VARCHAR PRIMARY KEY) AS SELECT * FROM @KINDS WHERE KIND = \'n\'',
+	q{UPSERT INTO @TEXT_KEY (NR, NAME) VALUES (4, 'a long name')});
 unlike(messages_of($db, 'ANALYZE views.longer'), qr/ERROR/, "another view's keys do not keep a view from ANALYZE");
 phoenix('DROP TABLE @KINDS CASCADE');
 
