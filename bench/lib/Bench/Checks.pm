@@ -15,6 +15,9 @@ use Bench::Rows;
 
 my $SCAN = 'SELECT count(name), sum(age), max(city), sum(score) FROM';
 
+# The ratio of one round varies by more than a budget may cost.
+use constant MIN_BUDGET_ROUNDS => 25;
+
 # name => the tables it needs, whether it goes through the proxy too, the work
 sub checks
 {
@@ -41,7 +44,7 @@ sub budget
 	{
 		my $work = $row->{sides}[1]{sql} ? $row->{sides}[1] : $point;
 		my @ratios;
-		for my $round (0 .. $run->{rounds} + 1)
+		for my $round (0 .. max($run->{rounds}, MIN_BUDGET_ROUNDS) + 1)
 		{
 			my @ms;
 			for my $is_limited ($round % 2, 1 - $round % 2)
