@@ -126,6 +126,10 @@ extern void htable_raise_duplicate_value(const HtableIndexSet *set, const Htable
 extern void htable_unique_note_change(HtableIndexSet *set, HtableMaintainedIndex *in, const HtableIndexEntry *old,
 									  const HtableIndexEntry *new);
 
+/* Takes predicate locks on the unique values that `net` takes back from the row's `earlier` change. */
+extern void htable_lock_withdrawn_values(HtableIndexSet *set, rc_bytes key, const rc_netrow *earlier,
+										 const rc_netrow *net);
+
 /* Queues an entry for htable_unique_check, if its value must be unique. */
 extern void htable_unique_enqueue(HtableIndexSet *set, HtableMaintainedIndex *in, const HtableIndexEntry *entry);
 

@@ -107,7 +107,7 @@ my @matrix = (
 
 sub reset_rows
 {
-	return $admin->do('DELETE FROM t WHERE id IN (7, 9, 5001, 5002); INSERT INTO t VALUES (7, 7, 7, 1), (9, 9, 9, 1);'
+	return $admin->do('DELETE FROM t WHERE id IN (7, 9, 5001, 5002, 5003); INSERT INTO t VALUES (7, 7, 7, 1), (9, 9, 9, 1);'
 		. ' INSERT INTO kid VALUES (9, 9); DELETE FROM p WHERE id = 5001;'
 		. ' DELETE FROM salted WHERE g = 1 AND id = 5001');
 }
@@ -164,6 +164,8 @@ subtest 'a row that ON CONFLICT leaves unchanged counts as read' => sub {
 	}
 };
 
+my @withdrawals = map {"$_ WHERE id = 5002"} 'DELETE FROM t', 'UPDATE t SET u = -5', 'UPDATE t SET id = 5003, u = -5';
+
 subtest 'what a write has read counts even if COMMIT writes nothing of it' => sub {
 	my $upsert = 'INSERT INTO t VALUES (7) ON CONFLICT (id) DO UPDATE SET';
 	for my $case ([ "$upsert id = excluded.id RETURNING n", $update ],
@@ -175,7 +177,7 @@ subtest 'what a write has read counts even if COMMIT writes nothing of it' => su
 		[ "$insert; DELETE FROM t WHERE id = 5001", 'INSERT INTO t VALUES (5001)' ],
 		(map { [ $_, 'INSERT INTO t VALUES (7)' ] } $delete, "$upsert id = 5001",
 			map {"$upsert n = t.n - 1; $_"} "$delete AND n = 0", $new_key),
-		[ 'INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING; UPDATE t SET u = -5 WHERE id = 5002', $insert ])
+		map { [ "INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING; $_", $insert ] } @withdrawals)
 	{
 		reset_rows();
 		is(skew_around($case->[0], 'SELECT', $case->[1]), '40001', $case->[0]);
@@ -245,14 +247,28 @@ subtest 'predicate locks outlast index commands that admit readers or writers' =
 };
 
 subtest 'a unique value counts as read although no row lock was left for it' => sub {
-	reset_rows();
 	$admin->do('CREATE TABLE ballast (id int PRIMARY KEY); INSERT INTO ballast SELECT generate_series(1, 10500)');
 	move('ballast');
-	is(play($writer => "$begin; SELECT FROM flag",
-			$reader => "$begin; SET LOCAL htable_fdw.shared_row_locks = 0; SELECT FROM ballast FOR UPDATE;"
-			. ' INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING', $writer => "$insert; COMMIT",
-			$reader => 'UPDATE t SET u = -5 WHERE id = 5002; INSERT INTO flag VALUES (1); COMMIT'),
-		'40001', 'a value that is withdrawn later');
+	my $without_locks = "$begin; SET LOCAL htable_fdw.shared_row_locks = 0; SELECT FROM ballast FOR SHARE";
+	for my $withdrawal (@withdrawals)
+	{
+		reset_rows();
+		is(play($writer => "$begin; SELECT FROM flag",
+				$reader => "$without_locks; INSERT INTO t VALUES (5002, 5001) ON CONFLICT DO NOTHING",
+				$writer => "$insert; COMMIT", $reader => "$withdrawal; INSERT INTO flag VALUES (1); COMMIT"),
+			'40001', $withdrawal);
+	}
+	my $load = 'INSERT INTO t SELECT x + @, x + @ FROM generate_series(20001, 20100) x';
+	is(play($reader => "$without_locks; " . $load =~ s/@/0/gr, $writer => "$without_locks; " . $load =~ s/@/100/gr,
+			$reader => 'COMMIT', $writer => 'COMMIT'), 'commits', 'values that are kept cause no conflict');
+};
+
+subtest 'a unique value counts as read although an upsert has overwritten it' => sub {
+	$admin->do('CREATE TABLE blind (id int PRIMARY KEY, u int UNIQUE)');
+	move('blind');
+	$admin->do(q{ALTER FOREIGN TABLE blind OPTIONS (insert_mode 'upsert')});
+	is(skew_around('INSERT INTO blind VALUES (1, 1); INSERT INTO blind VALUES (1, 2)', 'SELECT',
+			'INSERT INTO blind VALUES (2, 1)'), '40001', 'a later writer of the value fails');
 };
 
 subtest 'the first write to a table without mvcc gets a notice' => sub {
