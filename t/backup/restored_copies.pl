@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBackup qw(faults said);
-use HTableTest;
+use HTableTest qw(messages_of);
 use HTableUtils qw(outcome state_of text_of);
 use Test::More;
 
@@ -81,6 +81,23 @@ subtest 'a restored copy changes no original' => sub {
 	like(said($grandchild, "SELECT htable_flush('hbase', '$_')"), qr/$refused.*HINT: .*"$newest:/s,
 		"so does a restored copy of the copy: $_") for map { $_ . $app->name('shipment') } '', "$home:";
 	is(production(), $before, 'production keeps its rows and settings');
+};
+
+subtest "a restored copy leaves an original's index alone" => sub {
+	my $list = q{SELECT string_agg(format('%I %L', option_name, option_value), ', ') FROM};
+	my $of_table = $pg->value("$list pg_foreign_table, pg_options_to_table(ftoptions)"
+		. q{ WHERE ftrelid = 'item'::regclass AND option_name NOT IN ('backup_identity', 'local_definition')});
+	my $of_column = $pg->value("$list pg_attribute, pg_options_to_table(attfdwoptions)"
+		. q{ WHERE attrelid = 'item'::regclass AND attname = 'n'});
+	my ($copy) = restored($app->template);
+	$copy->do("CREATE SCHEMA old; CREATE FOREIGN TABLE old.item (id int NOT NULL, n int OPTIONS ($of_column))"
+		. " SERVER hbase OPTIONS ($of_table)");
+	for my $sql (q{BEGIN; SELECT htable_move_back('old.item'); ROLLBACK}, 'DROP INDEX old.item_n_idx')
+	{
+		unlike(messages_of($copy, "SET client_min_messages = notice; $sql"), qr/ERROR|htable_drop_table/,
+			"no hint offers to drop it: $sql");
+	}
+	is(production(), $before, 'production keeps its index');
 };
 
 my $names_table = qr/htable_(?:drop_table|alter_family|split|flush|compact|set_endpoint|create_table)\('hbase', '/;
