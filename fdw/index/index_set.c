@@ -269,14 +269,14 @@ find_known_cells(const HtableIndex *index, const rc_netrow *net, rc_bytes *cells
 
 bool
 htable_entry_after_change(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key, const rc_netrow *net,
-						  HtableIndexEntry *entry)
+						  bool must_exist, HtableIndexEntry *entry)
 {
 	rc_bytes	cells[INDEX_MAX_KEYS];
 
 	if (rc_netrow_has_any_family(&net->emptied) || rc_netrow_has_any_family(&net->absent))
-		*entry = htable_entry_of_row(set, index, key, NULL, net, true);
+		*entry = htable_entry_of_row(set, index, key, NULL, net, must_exist);
 	else if (htable_change_may_write_columns(index->columns, net, false) && find_known_cells(index, net, cells))
-		*entry = entry_of_cells(set, index, key, cells, true);
+		*entry = entry_of_cells(set, index, key, cells, must_exist);
 	else
 		return false;
 	return true;

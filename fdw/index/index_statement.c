@@ -106,7 +106,7 @@ note_change_in_index(HtableIndexSet *set, HtableMaintainedIndex *in, CommandId c
 {
 	HtableIndexEntry old = {0};
 	HtableIndexEntry new = {.row_key = key};
-	bool		is_known = htable_entry_after_change(set, in->index, key, net, &new);
+	bool		is_known = htable_entry_after_change(set, in->index, key, net, true, &new);
 	bool		replaces_row = rc_netrow_has_any_family(&net->emptied);
 
 	if (!is_known && in->index->definition->is_unique && may_complete_value(set, in->index, key, net))

@@ -87,7 +87,7 @@ extern HtableIndexEntry htable_entry_of_slot(const HtableIndexSet *set, const Ht
 
 /* Derive a row's entry from a change and its conditions alone.  If these do not suffice, return false or no entry. */
 extern bool htable_entry_after_change(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key,
-									  const rc_netrow *net, HtableIndexEntry *entry);
+									  const rc_netrow *net, bool must_exist, HtableIndexEntry *entry);
 extern HtableIndexEntry htable_entry_before_change(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key,
 												   const rc_netrow *net);
 

@@ -107,7 +107,8 @@ my @matrix = (
 
 sub reset_rows
 {
-	return $admin->do('DELETE FROM t WHERE id IN (7, 9, 5001, 5002, 5003); INSERT INTO t VALUES (7, 7, 7, 1), (9, 9, 9, 1);'
+	return $admin->do('DELETE FROM t WHERE id IN (7, 9, 5001, 5002, 5003);'
+		. ' INSERT INTO t VALUES (7, 7, 7, 1), (9, 9, 9, 1);'
 		. ' INSERT INTO kid VALUES (9, 9); DELETE FROM p WHERE id = 5001;'
 		. ' DELETE FROM salted WHERE g = 1 AND id = 5001');
 }
@@ -258,7 +259,8 @@ subtest 'a unique value counts as read although no row lock was left for it' => 
 				$writer => "$insert; COMMIT", $reader => "$withdrawal; INSERT INTO flag VALUES (1); COMMIT"),
 			'40001', $withdrawal);
 	}
-	my $load = 'INSERT INTO t SELECT x + @, x + @ FROM generate_series(20001, 20100) x';
+	my $load = 'INSERT INTO t SELECT x + @, x + @ FROM generate_series(20001, 20100) x;'
+		. ' UPDATE t SET n = 1 WHERE id = ANY (ARRAY(SELECT generate_series(20001, 20100) + @))';
 	is(play($reader => "$without_locks; " . $load =~ s/@/0/gr, $writer => "$without_locks; " . $load =~ s/@/100/gr,
 			$reader => 'COMMIT', $writer => 'COMMIT'), 'commits', 'values that are kept cause no conflict');
 };
@@ -269,6 +271,19 @@ subtest 'a unique value counts as read although an upsert has overwritten it' =>
 	$admin->do(q{ALTER FOREIGN TABLE blind OPTIONS (insert_mode 'upsert')});
 	is(skew_around('INSERT INTO blind VALUES (1, 1); INSERT INTO blind VALUES (1, 2)', 'SELECT',
 			'INSERT INTO blind VALUES (2, 1)'), '40001', 'a later writer of the value fails');
+};
+
+subtest 'a row whose index value cannot be computed can be deleted after an update' => sub {
+	$admin->do('CREATE TABLE quotient (id int PRIMARY KEY, u int, n int); INSERT INTO quotient VALUES (1, 1, 0);'
+		. ' CREATE UNIQUE INDEX ON quotient ((100 / u)); CREATE TABLE zero (LIKE quotient, PRIMARY KEY (id));'
+		. ' INSERT INTO zero VALUES (1, 0, 0)');
+	move($_) for qw(quotient zero);
+	my ($key, $cell) = $admin->selectrow_array(
+		"CREATE FOREIGN TABLE raw (k bytea OPTIONS (column ':key'), v bytea OPTIONS (column 'd:_')) SERVER hbase"
+			. " OPTIONS (table_name '@{[ $t->table('zero') ]}', family 'd', mvcc 'off'); TABLE raw");
+	$t->htool(HTableTest::put($t->table('quotient'), $key, 'd', '_', $cell));
+	is(play($reader => "$begin; UPDATE quotient SET n = 1 WHERE id = 1; DELETE FROM quotient WHERE id = 1; COMMIT"),
+		'commits', 'as at other isolation levels');
 };
 
 subtest 'the first write to a table without mvcc gets a notice' => sub {
