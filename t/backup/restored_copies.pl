@@ -83,13 +83,22 @@ subtest 'a restored copy changes no original' => sub {
 	is(production(), $before, 'production keeps its rows and settings');
 };
 
+# Once the index's creator is dropped, the copy counts as its heir, as after a point-in-time restore.
 subtest "a restored copy leaves an original's index alone" => sub {
+	my ($original) = restored($app->template);
+	$original->do('REINDEX INDEX item_n_idx');
+	$app->backup('', $original);
 	my $list = q{SELECT string_agg(format('%I %L', option_name, option_value), ', ') FROM};
-	my $of_table = $pg->value("$list pg_foreign_table, pg_options_to_table(ftoptions)"
-		. q{ WHERE ftrelid = 'item'::regclass AND option_name NOT IN ('backup_identity', 'local_definition')});
-	my $of_column = $pg->value("$list pg_attribute, pg_options_to_table(attfdwoptions)"
-		. q{ WHERE attrelid = 'item'::regclass AND attname = 'n'});
-	my ($copy) = restored($app->template);
+	my ($entries, $of_table, $of_column) = map { $original->selectrow_array($_) }
+		'SELECT table_name FROM htable_indexes',
+		"$list pg_foreign_table, pg_options_to_table(ftoptions)"
+		. q{ WHERE ftrelid = 'item'::regclass AND option_name NOT IN ('backup_identity', 'local_definition')},
+		"$list pg_attribute, pg_options_to_table(attfdwoptions) WHERE attrelid = 'item'::regclass AND attname = 'n'";
+	my $name = $original->{pg_db};
+	$original->disconnect;
+	$pg->session('postgres')->do("CREATE DATABASE heir TEMPLATE $name");
+	my ($copy) = restored($pg->session('heir'));
+	$pg->session('postgres')->do("DROP DATABASE $name WITH (FORCE)");
 	$copy->do("CREATE SCHEMA old; CREATE FOREIGN TABLE old.item (id int NOT NULL, n int OPTIONS ($of_column))"
 		. " SERVER hbase OPTIONS ($of_table)");
 	for my $sql (q{BEGIN; SELECT htable_move_back('old.item'); ROLLBACK}, 'DROP INDEX old.item_n_idx')
@@ -97,7 +106,7 @@ subtest "a restored copy leaves an original's index alone" => sub {
 		unlike(messages_of($copy, "SET client_min_messages = notice; $sql"), qr/ERROR|htable_drop_table/,
 			"no hint offers to drop it: $sql");
 	}
-	is(production(), $before, 'production keeps its index');
+	is(join(' ', $app->tables($entries)), $entries, 'its HBase table is still there');
 };
 
 my $names_table = qr/htable_(?:drop_table|alter_family|split|flush|compact|set_endpoint|create_table)\('hbase', '/;
