@@ -16,8 +16,8 @@ delete @ENV{qw(COPT PROFILE HTABLE_COPT MAKEFLAGS)};
 system('sh', '-ec', <<'SH', $root, $tree) == 0 or die "no tree was made: $?";
 cd "$1"
 cp "$0/Makefile" "$0/htable_fdw.control" .
-mkdir -p sql fdw regionclient/base regionclient/cluster regionclient/link regionclient/sink regionclient/wire
-touch sql/htable_fdw--1.1--1.2.sql sql/htable_fdw--1.2--1.3.sql fdw/edited.c
+mkdir -p fdw regionclient/base regionclient/cluster regionclient/link regionclient/sink regionclient/wire
+touch fdw/edited.c
 cd regionclient
 touch base/bytes.h base/bytes.c base/core.c base/standalone.c link/address.c link/transport.c sink/sink_talk.c \
 	wire/peer_master.c wire/replication.c wire/sasl.c wire/served_call.c
