@@ -68,7 +68,6 @@ typedef struct rc_journal_entry
 	uint64_t	xid;
 	bool		xid_is_durable;
 	bool		rolled_back;	/* this field and the next three are stored in the trailer */
-	bool		finishes_itself;	/* the commit is resumed automatically; never set by release 1.4 */
 	rc_journal_outcome_lookup_state lookup;
 	int64_t		ended_at;		/* a time by which the session that wrote the entry had stopped, or 0 */
 } rc_journal_entry;

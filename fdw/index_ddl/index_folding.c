@@ -81,7 +81,7 @@ add_fixed_columns(List *names, Oid relid, Node *clause)
 		lappend(names, name) : names;
 }
 
-/* An index whose own columns begin with the fixed ones keeps a format that earlier releases can read. */
+/* An index whose own columns begin with the fixed ones needs no further ones. */
 List *
 htable_leading_columns(Oid relid, Node *predicate, const List *columns)
 {

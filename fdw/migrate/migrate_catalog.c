@@ -12,6 +12,7 @@
  * privilege to set every other option of the table.
  */
 #include "migrate.h"
+#include "fdw/base/library_version.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
@@ -215,6 +216,7 @@ htable_migration_begin(Oid relid, CommandId start)
 	HtableMigration *migration = palloc0(sizeof(HtableMigration));
 	Snapshot	before;
 
+	htable_require_complete_upgrade();
 	migration->rel = relation_open(relid, AccessShareLock);
 	migration->before = palloc0(sizeof(HtableColumnType) * Max(RelationGetNumberOfAttributes(migration->rel), 1));
 	migration->collations = palloc0(sizeof(Oid) * Max(RelationGetNumberOfAttributes(migration->rel), 1));

@@ -100,8 +100,6 @@ htable_delete_rows_of_mirror(Relation table, Oid local)
 {
 	HtableKeyedScan scan;
 
-	if (table == NULL)
-		return;
 	scan = htable_keyed_scan_begin_at_hash(table, local, 0, true);
 	while (htable_keyed_scan_next(&scan))
 		CatalogTupleDelete(table, &scan.row->t_self);

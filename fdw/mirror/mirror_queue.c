@@ -7,7 +7,6 @@
  * WAL insert position, which only ever grows.
  *
  * The table also stores each mirror's private lists, under names that no HBase table can have.
- * These lists therefore also work with the SQL objects of version 1.2 of the extension.
  */
 #include "mirror.h"
 
@@ -50,12 +49,7 @@ StaticAssertDecl(QUEUE_COLUMNS <= HTABLE_KEYED_SCAN_MAX_COLUMNS, "the table has 
 static Relation
 open_queue_table(LOCKMODE mode)
 {
-	Relation	table = htable_open_extension_table(QUEUE_TABLE, QUEUE_COLUMNS, mode);
-
-	if (table == NULL)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
-						errmsg("table \"%s\" of extension \"htable_fdw\" is missing", QUEUE_TABLE)));
-	return table;
+	return htable_require_extension_table(QUEUE_TABLE, QUEUE_COLUMNS, mode);
 }
 
 /* ---- adding ---- */

@@ -294,10 +294,7 @@ typedef struct HtableFailedRow
 	HtableRetryMode retry;
 } HtableFailedRow;
 
-/*
- * Records the rows that have an error in htable_mirror_failures, and deletes the entries of the other rows.
- * Before version 1.3 of the extension, which lacks that table, raises the error instead.
- */
+/* Records the rows that have an error in htable_mirror_failures, and deletes the entries of the other rows. */
 extern void htable_failed_rows_update(HtableMirrorRel *mrel, const List *rows);
 
 /*
@@ -320,7 +317,7 @@ extern void htable_failed_rows_warn(Oid local);
 extern void htable_noncanonical_keys_update(const HtableMirrorRel *mrel, const List *rows);
 extern void htable_noncanonical_keys_remove(const HtableMirrorRel *mrel, HeapTuple tuple, rc_bytes key);
 
-/* Opens htable_mirror_spellings.  Returns NULL before version 1.3 of the extension. */
+/* Opens htable_mirror_spellings. */
 extern Relation htable_noncanonical_keys_open(void);
 
 /*

@@ -98,13 +98,13 @@ htable_log_moved_key(PG_FUNCTION_ARGS)
 static ObjectAddress
 create_trigger(Oid relid, const char *timing, const char *arguments)
 {
-	const char *schema = get_namespace_name(htable_schema_if_extension_has_indexes());
+	const char *schema = get_namespace_name(htable_extension_schema());
 	const char *sql = psprintf("CREATE TRIGGER " TRIGGER_NAME " %s EXECUTE FUNCTION %s.htable_log_moved_key(%s)",
 							   timing, quote_identifier(schema), arguments);
 	CreateTrigStmt *stmt = castNode(CreateTrigStmt, linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT))->stmt);
 	Oid			function = GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum("htable_log_moved_key"),
 										   PointerGetDatum(buildoidvector(NULL, 0)),
-										   ObjectIdGetDatum(htable_schema_if_extension_has_indexes()));
+										   ObjectIdGetDatum(htable_extension_schema()));
 	ObjectAddress trigger = CreateTriggerFiringOn(stmt, sql, relid, InvalidOid, InvalidOid, InvalidOid, function,
 												  InvalidOid, NULL, true, false, TRIGGER_FIRES_ALWAYS);
 

@@ -492,7 +492,7 @@ htable_backup_cluster_of(Oid serverid)
 	if (id != 0 || GetForeignServerExtended(serverid, FSV_MISSING_OK) == NULL ||
 		!htable_session_can_connect(serverid, GetUserId()))
 		return id;
-	htable_session_own(connection = htable_session_acquire(serverid, GetUserId()));
+	htable_session_own(connection = htable_session_acquire_before_update(serverid, GetUserId()));
 	id = (cluster = htable_try_identify_cluster(connection, NULL, &ignored)) != NULL ? cluster->id : 0;
 	htable_session_release_owned(connection);
 	return id;

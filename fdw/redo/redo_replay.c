@@ -37,7 +37,7 @@ connect_for_item(const rc_journal_item *item, Oid role, bool any_options, rc_err
 	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(item->server)) ||
 		!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(role)) || !htable_session_can_connect(item->server, role))
 		return NULL;
-	connection = htable_session_hold(htable_session_acquire(item->server, role));
+	connection = htable_session_hold(htable_session_acquire_before_update(item->server, role));
 	if (any_options)
 		return connection;
 	if (!rc_bytes_equal(htable_text_bytes(htable_session_user(connection)), item->replaced))
@@ -274,7 +274,7 @@ htable_redo_forget(int64 id)
 	return was_unsent;
 }
 
-/* Searches a database, or replays one entry, for a session of another database.  Sessions of 1.6 start it, too. */
+/* Searches a database, or replays one entry, for a session of another database. */
 void
 htable_redo_worker_main(Datum database)
 {

@@ -38,7 +38,7 @@ typedef struct HtableForeignKey
 
 /* ---- key_triggers.c ---- */
 
-/* Returns the triggers' function, or InvalidOid if the installed version of the extension has none. */
+/* Returns the triggers' function, or InvalidOid if the database lacks it. */
 extern Oid	htable_key_function(void);
 
 /* Return the table that stores the rows of a key's table, and its owner. */

@@ -98,7 +98,7 @@ void
 rc_journal_seal_trailer(const rc_journal_entry *entry)
 {
 	uint8_t    *at = store_big_endian(rc_journal_trailer(entry) + entry->nitems,
-									  entry->finishes_itself << 3 | entry->lookup << 1 | entry->rolled_back, 1);
+									  entry->lookup << 1 | entry->rolled_back, 1);
 
 	at = store_big_endian(at, (uint64_t) entry->ended_at, 8);
 	store_big_endian(at, trailer_checksum(entry), 4);
@@ -149,9 +149,9 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 	trailer = rc_journal_trailer(entry);
 	if (trailer_checksum(entry) == rc_load_u32(trailer + rc_journal_trailer_size(entry) - sizeof(uint32_t)))
 	{
+		/* Releases 1.5 to 1.11 also set the bit 8, which is ignored. */
 		entry->rolled_back = trailer[entry->nitems] & 1;
 		entry->lookup = (rc_journal_outcome_lookup_state) (trailer[entry->nitems] >> 1 & 3);
-		entry->finishes_itself = trailer[entry->nitems] >> 3 & 1;
 		entry->ended_at = (int64_t) rc_load_u64(trailer + entry->nitems + 1);
 	}
 	else

@@ -22,7 +22,7 @@ my $exclusive = q{write_mode 'transaction', exclusive 'true'};
 my $future = (time + 3600) * 1000;
 my ($table, $key, $case);
 $t->make_server($db, 'gated', hosts => $gate->hosts, release_is_before('2.3') ? (weak_write_check => 'off') : ());
-# This server shares no row locks with the others, as in a session of 1.6 that spells "quorum" differently.
+# This server shares no row locks with the others, since it seems to lead to another cluster.
 $t->htool(HTableLiar::other_cluster('/tap_exclusive', 'spelled'));
 $t->make_server($db, 'spelled', znode_parent => '/tap_exclusive');
 HTableBulk::use_staging($db, 'hbase');

@@ -48,7 +48,7 @@ polls_few_rows('sent IS NULL');
 $db->do('ALTER TABLE job RENAME sent TO "Sent"; REINDEX TABLE job');
 cmp_ok(examined('SELECT id FROM job WHERE "Sent" IS NULL'), '<=', 30, 'a rename and REINDEX keep the leading column');
 $db->do('ALTER TABLE job RENAME "Sent" TO sent');
-like(option(), qr/"format": 3/, 'earlier releases cannot mistake the index for another');
+like(option(), qr/"leading"/, 'the definition has the leading column');
 $db->do(q{SET client_min_messages = error; SELECT htable_move_back('job')});
 is(value($db, $definition), $original, 'htable_move_back restores the definition');
 $t->htool("drop\t$name");
@@ -73,7 +73,7 @@ for my $where (q{state <> 'done'}, 'error IS NULL', q{error = ''}, q{doc = '1'},
 {
 	like(messages_of($db, "CREATE INDEX i ON job (at) WHERE $where"), qr/\AWARNING.*may scan/s, "$where: a warning");
 	is(state_of($db, q{UPDATE job SET error = repeat('trace ', 2000) WHERE id = 1}), '', '... and long values fit');
-	like(option(), qr/"format": 1/, '... in the format of earlier releases');
+	unlike(option(), qr/"leading"/, '... since no column leads');
 	$db->do('DROP INDEX i');
 }
 
@@ -92,7 +92,7 @@ $db->do('DROP INDEX i');
 for my $index ('(sent) WHERE sent IS NOT NULL', '(is_open, sent, at) WHERE sent IS NULL AND is_open')
 {
 	like(messages_of($db, "CREATE INDEX i ON job $index"), qr/\ANOTICE/, "$index: no warning");
-	like(option(), qr/"format": 1/, '... and no new format');
+	unlike(option(), qr/"leading"/, '... and no further column');
 	$db->do('DROP INDEX i');
 }
 

@@ -43,7 +43,6 @@ is(scalar(() = messages_of($db, $move) =~ /WARNING: +index .* only a definition/
 is(hbase_tables($db, $name), 2, 'an unbuilt index has no HBase table');
 is(outcome($db, q{SELECT index_name, table_name FROM htable_indexes WHERE state = 'unbuilt'}),
 	't_tags_idx,NULL; t_words_idx,NULL', 'the view shows it');
-like(value($db, 'SELECT ftoptions FROM pg_foreign_table'), qr/format\\": 2/, 'release 1.8 cannot mistake it');
 
 for my $sql (map({"CREATE INDEX $_"} 'ON t (lower("A b") DESC, (doc -> 0), (id + 1), id) WHERE id > 0',
 	'ON t USING gin (doc jsonb_path_ops)', 'ON t (doc) INCLUDE (id)', 'ON t USING brin (at)', 'gone ON t ((id / 2))',

@@ -1,12 +1,12 @@
 # releases.sh - the earlier releases, and their builds from the git history
-# for t/full/mixed_releases.pl, t/full/costs.pl and the benchmarks.
+# for t/full/stored_data.pl, t/full/costs.pl and the benchmarks.
 #
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
 
 # Each version with its commit, oldest first: previous.sh runs the tests of the last.
-# 1.2 is the last that locks rows in PostgreSQL's lock table.
-RELEASES='1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
+RELEASES='1.0:c6618e3c937f49e1f32925ff02fd4ff51c65e699
+    1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
     1.2:e9a22fe0216b25858579cf56d12c553c8bd65d2d
     1.3:06ada1ce3f191200695c2236f123d3946cf58398
     1.4:8431b67f0cf8ccc7f4a2edd2f8348e68cc9f7452
@@ -64,18 +64,18 @@ release_ensure() {
     mv -T "$new" "$dir" 2>/dev/null || rm -rf "$new"    # A concurrent call has finished first.
 }
 
-# Runs full/mixed_releases, and passes it each release's build in a variable such as HTABLE_RELEASE_1_3.
-suite_mixed_releases() (
+# Runs full/stored_data, and passes it each release's build in a variable such as HTABLE_RELEASE_1_3.
+suite_stored_data() (
     begin=$SECONDS
     for release in $RELEASES; do
         version=${release%:*}
         if ! (release_ensure "${release#*:}"); then
-            test_left full/mixed_releases 0 1 $((SECONDS - begin))
+            test_left full/stored_data 0 1 $((SECONDS - begin))
             return
         fi
         export "HTABLE_RELEASE_${version/./_}=$(release_dir "${release#*:}")"
     done
-    tests_queue 1 full/mixed_releases
+    tests_queue 1 full/stored_data
 )
 
 # Runs full/costs, and passes it the builds of HTABLE_PREVIOUS_RELEASE and, if that is set, of HTABLE_NEW_RELEASE.

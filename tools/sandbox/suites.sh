@@ -266,7 +266,7 @@ suite_scripts_alone() {
 # scripts_late: those that wait for all others.  HBase 2.0 replicates nothing for minutes while
 # other tests keep its WAL busy.
 scripts_late() {
-    if release_is_before 2.1; then echo mirror mirror_peer mirror_master mirror_gaps mirror_isolation mirror_rows mirror_roles mirror_upgrade manual; fi
+    if release_is_before 2.1; then echo mirror mirror_peer mirror_master mirror_gaps mirror_isolation mirror_rows mirror_roles manual; fi
 }
 
 scripts_queue() { tests_queue_group "$1" "$(scripts_late)"; }
