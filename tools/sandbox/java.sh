@@ -26,8 +26,7 @@ java_build() {
             "$ROOT"/tools/java/*.java >"$LOGS/javac.log" 2>&1 9>&- ||
             die "javac failed ($(grep -m 1 error "$LOGS/javac.log")); log: $LOGS/javac.log"
         mkdir "$new/last"
-        # See SemanticAttributes.java, which releases before 1.4 lack.
-        if [ -d "$new/io" ]; then mv "$new/io" "$new/last/"; fi
+        mv "$new/io" "$new/last/"           # see SemanticAttributes.java
         cp "$ROOT"/tools/java/*.properties "$new/"
         # shellcheck disable=SC2086
         java $JVM_LIGHT -cp "$new:$(jars_of_client)/*" Defaults "$new" >>"$LOGS/javac.log" 2>&1 9>&- ||

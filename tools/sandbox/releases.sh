@@ -4,7 +4,7 @@
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
 
-# Each version with its commit, oldest first: previous.sh runs the tests of the last.
+# Each version with its commit, oldest first: previous.sh runs the manual of the last.
 RELEASES='1.0:c6618e3c937f49e1f32925ff02fd4ff51c65e699
     1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
     1.2:e9a22fe0216b25858579cf56d12c553c8bd65d2d

@@ -31,7 +31,7 @@ scripts_fake     servers,tools,htool  group fakes of t/schedule
 scripts_waiting  servers,tools,htool  groups waiting and serial of t/schedule
 scripts_long     servers,tools,htool  group long of t/schedule
 scripts_alone    servers,tools,htool  groups alone and alone_long of t/schedule
-previous_release servers,tools        the last release's SQL tests and scripts, against today's library
+previous_release servers              the last release's manual against today's library, after the changelog's steps
 costs            servers              RPCs, examined rows and bytes of random statements, against the last release
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
 packed           servers,tools        the scripts of moves, indexes, keys and declarations, on packed tables
@@ -144,7 +144,7 @@ full_set_up() {
 # After all else.  Two lanes: what Phoenix is part of, and packages, need no cluster of ours.
 suites_open_full() {
     . "$ROOT/tools/sandbox/previous.sh"
-    suite_part previous_release suite_previous_release      # alone: its scripts want answers in time
+    suite_part previous_release suite_previous_release
     suite_part costs suite_costs                            # alone: planning waits only briefly for HBase
     suite_part exclusive_writes suite_exclusive_writes
     suite_part packed suite_packed
