@@ -67,7 +67,6 @@ struct HtableCodec
 	rc_bytes	null_form;
 	bool		declares_null;	/* whether the bytes that represent NULL come from the column option "null" */
 	bool		never_empty;	/* no value is encoded as an empty byte string */
-	bool		is_strict;		/* the caller wants a Protobuf field of another wire type to be a bad value */
 
 	/*
 	 * Decodes len bytes into *value, allocated in the current memory context.

@@ -69,20 +69,21 @@ hint_on_schema(const rc_avro_cell_format *format)
 		"on_bad_value 'null' for each version, and combine them with coalesce.";
 }
 
-/* Warns once if the cells of a scan have several schemas, which no option has declared to be alike. */
+/* Refuses the cells of a scan if they have several schemas, which no option has declared to be alike. */
 static void
-warn_of_second_schema(HtableCodecState *state, const uint8 *cell)
+refuse_second_schema(HtableCodecState *state, const uint8 *cell)
 {
 	int64		id = (int64) cell[1] << 24 | cell[2] << 16 | cell[3] << 8 | cell[4];
 
 	if (state->schema_id > 0 && state->schema_id != id + 1)
-		ereport(WARNING,
-				(errmsg("column \"%s\" reads the Avro schemas with the IDs " INT64_FORMAT
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_BINARY_REPRESENTATION),
+				 errmsg("column \"%s\" cannot read the Avro schemas with the IDs " INT64_FORMAT
 						" and " INT64_FORMAT " as one",
 						state->record->column_name, state->schema_id - 1, id),
 				 errhint(SCHEMA_FOR_EACH_ID_HINT " If their fields and the order of these are equal, "
 						 "list the IDs in the option \"schema_id\" instead.")));
-	state->schema_id = state->schema_id == 0 || state->schema_id == id + 1 ? id + 1 : -1;
+	state->schema_id = id + 1;
 }
 
 /* Reports a schema whose JSON would lose a union's branch, unless the user has chosen that.  Returns whether it did. */
@@ -145,7 +146,7 @@ decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	rc_avro_file_close(container);
 	if (format->framing == RC_AVRO_CONFLUENT && format->nids == 0 && format->versions[0].id == RC_AVRO_ANY_ID &&
 		len > sizeof(uint32) && data[0] == '\0')
-		warn_of_second_schema(state, (const uint8 *) data);
+		refuse_second_schema(state, (const uint8 *) data);
 	return good;
 }
 
@@ -209,7 +210,7 @@ add_protobuf_token(HtableJsonBuilder *json, const rc_protobuf_token *token)
 
 /*
  * Warns once of a message that seems to be of another type.  No compatible change of a schema alters a wire type, so
- * for a strict codec that is a bad value.  The other signs can also come from another version of the type.
+ * that is a bad value.  The other signs can also come from another version of the type.
  */
 static bool
 check_message_type(HtableCodecState *state, const rc_protobuf_decoded *decoded, HtableBadValue *bad)
@@ -217,15 +218,14 @@ check_message_type(HtableCodecState *state, const rc_protobuf_decoded *decoded, 
 	rc_bytes	name = decoded->mistyped;
 	const char *field = name.len > 0 ? htable_show_bytes((const char *) name.data, name.len) : NULL;
 
-	if (field != NULL && state->codec.is_strict)
+	if (field != NULL)
 		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
 								"Protobuf field \"%s\" has another wire type; check the option \"message\"", field);
-	if (state->has_warned || (field == NULL && !decoded->is_all_unknown && !decoded->seems_prefixed))
+	if (state->has_warned || (!decoded->is_all_unknown && !decoded->seems_prefixed))
 		return true;
 	state->has_warned = true;
 	ereport(WARNING,
 			(errmsg("column \"%s\" seems to hold a Protobuf message of another type", state->record->column_name),
-			 field != NULL ? errdetail("Field \"%s\" has another wire type, and was skipped.", field) :
 			 decoded->seems_prefixed ? errdetail("The message seems to begin with its length.") :
 			 errdetail("The schema has none of the message's fields."),
 			 errhint(OTHER_MESSAGE_HINT)));

@@ -124,7 +124,6 @@ htable_decoder_report(HtableDecoder *decoder)
 							   decoder->mapping->relname)));
 	decoder->bad_values = 0;
 	decoder->bad_keys = 0;
-	htable_warn_of_misread_time(decoder, true);
 }
 
 /* Adds the CONTEXT to errors that are raised while a row is decoded. */
@@ -228,6 +227,8 @@ htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
 	error_context_stack = callback.previous;
 	if (found && decoder->unix_times != NIL)
 		htable_check_units_of_values(decoder, slot);
+	if (unlikely(decoder->misread_time.attnum != 0) && !decoder->tolerates_misread_time)
+		htable_report_misread_time(decoder, ERROR);
 	if (found)
 		ExecStoreVirtualTuple(slot);
 	return found;

@@ -59,6 +59,7 @@ typedef struct HtableDecoder
 	int64		bad_values;
 	int64		bad_keys;
 	HtableMisreadTime misread_time;
+	bool		tolerates_misread_time; /* The caller reports it later, instead of getting an error. */
 
 	/* State of the current HBase row. */
 	const rc_row *row;
@@ -124,8 +125,8 @@ extern bool htable_decode_key(HtableDecoder *decoder, rc_bytes key, TupleTableSl
 /* Warns of the undecodable values and keys that were counted, and of misread times, and resets the counters. */
 extern void htable_decoder_report(HtableDecoder *decoder);
 
-/* Warns of decoder->misread_time, and resets it.  All scans of a query share one warning. */
-extern void htable_warn_of_misread_time(HtableDecoder *decoder, bool once_per_statement);
+/* Reports decoder->misread_time, if it is set, and resets it.  As an error it has the SQLSTATE 22008. */
+extern void htable_report_misread_time(HtableDecoder *decoder, int elevel);
 
 /*
  * Adds a hint to the decoding error that is being reported, if the bytes suggest another type or encoding for the

@@ -130,7 +130,7 @@ static const char *const cluster_only_options[] = {
 	"quorum", "bootstrap", "znode_parent", "tls", "master_principal", "protection", "fetch_bytes", "scan_window",
 	"scan_concurrency", "cache_blocks", "partial_reads", "async_capable", "updatable", "read_only_reason",
 	"truncatable", "write_mode", "insert_mode", "unique_check", "exclusive", "durability", "batch_size",
-	"delete_timestamp", "mvcc",
+	"delete_timestamp", "mvcc", "visibility_labels",
 	"weak_write_check", "bulk_storage", "bulk_url", "bulk_skips_peers", NULL
 };
 

@@ -613,7 +613,6 @@ take_over(HtablePhoenixTable *view, const HtablePhoenixTable *parent)
 	ListCell   *lc;
 
 	view->adds_columns = parent->adds_columns;
-	view->extends_key = parent->extends_key;
 	foreach(lc, view->columns)
 	{
 		HtablePhoenixColumn *column = lfirst(lc);
@@ -622,7 +621,6 @@ take_over(HtablePhoenixTable *view, const HtablePhoenixTable *parent)
 		/* rows of the parent's do not have what a view adds to the key */
 		column->not_null = false;
 		view->adds_columns |= is_added;
-		view->extends_key |= is_added && column->family == NULL;
 	}
 	foreach(lc, parent->columns)
 	{

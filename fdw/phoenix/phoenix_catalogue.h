@@ -94,7 +94,6 @@ typedef struct HtablePhoenixTable
 	/* Whether Phoenix gives rows written through this view another marker cell than the base table's. */
 	bool		marks_otherwise;
 	bool		adds_columns;	/* Whether this view has columns that the base table lacks. */
-	bool		extends_key;	/* Whether some of those are in the row key. */
 } HtablePhoenixTable;
 
 typedef struct HtableCatalogue HtableCatalogue;

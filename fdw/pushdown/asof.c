@@ -139,12 +139,18 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 		(!is_withheld && htable_role_setting_applies_via_view(&setting, estate, compat_scan_user(node)) &&
 		 !scan_may_be_in_rls_policy(estate)))
 		return ms;
+	/* A function or a policy may need the present rows, but a view would show them in place of the past ones. */
+	if (!is_withheld && !scan_may_be_in_rls_policy(estate))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("parameter \"%s\" cannot apply to foreign table \"%s\"", setting.name, mapping->relname),
+				 errdetail("The table is read by another role's view or rule."),
+				 errhint("Query the foreign table itself, or reset the parameter.")));
 	if (!IsParallelWorker())
 		ereport(WARNING,
 				(errmsg("parameter \"%s\" is ignored for foreign table \"%s\"", setting.name, mapping->relname),
 				 is_withheld ? errdetail("The table is read by another role's function or materialized view.") :
-				 errdetail("The table is read by another role's view or rule, "
-						   "or by a sub-select under row security.")));
+				 errdetail("The table is read by a sub-select under row security.")));
 	return setting.default_value;
 }
 

@@ -481,27 +481,10 @@ htable_backup_events(Relation base, Snapshot snapshot)
 
 /* ---- clusters ---- */
 
-uint64
-htable_backup_cluster_of(Oid serverid)
-{
-	uint64		id = htable_cluster_of_server(serverid).id;
-	HtableConnection *connection;
-	const HtableCluster *cluster;
-	rc_error	ignored;
-
-	if (id != 0 || GetForeignServerExtended(serverid, FSV_MISSING_OK) == NULL ||
-		!htable_session_can_connect(serverid, GetUserId()))
-		return id;
-	htable_session_own(connection = htable_session_acquire_before_update(serverid, GetUserId()));
-	id = (cluster = htable_try_identify_cluster(connection, NULL, &ignored)) != NULL ? cluster->id : 0;
-	htable_session_release_owned(connection);
-	return id;
-}
-
 bool
 htable_may_be_on_cluster(Oid serverid, uint64 cluster)
 {
-	uint64		id = cluster != 0 ? htable_backup_cluster_of(serverid) : 0;
+	uint64		id = cluster != 0 ? htable_find_cluster_id(serverid) : 0;
 
 	return id == 0 || id == cluster;
 }

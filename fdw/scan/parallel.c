@@ -60,7 +60,6 @@ typedef struct HtableShared
 	bool		collected;		/* the leader has taken the sums and will not look again */
 	int64		bad_values;
 	int64		bad_keys;
-	HtableMisreadTime misread_time;
 } HtableShared;
 
 /* Each process has this state. */
@@ -289,8 +288,6 @@ htable_parallel_count_bad(HtableScan *scan)
 	{
 		shared->bad_values += scan->desc.decoder->bad_values;
 		shared->bad_keys += scan->desc.decoder->bad_keys;
-		if (scan->desc.decoder->misread_time.attnum != 0)
-			shared->misread_time = scan->desc.decoder->misread_time;
 	}
 	SpinLockRelease(&shared->mutex);
 	/* else nobody would tell */
@@ -298,7 +295,6 @@ htable_parallel_count_bad(HtableScan *scan)
 		return;
 	scan->desc.decoder->bad_values = 0;
 	scan->desc.decoder->bad_keys = 0;
-	scan->desc.decoder->misread_time.attnum = 0;
 }
 
 /* The leader takes, and reports, the bad cells and keys that were counted; `last`: for the last time. */
@@ -310,11 +306,8 @@ collect(HtableScan *scan, bool last)
 	SpinLockAcquire(&shared->mutex);
 	scan->desc.decoder->bad_values += shared->bad_values;
 	scan->desc.decoder->bad_keys += shared->bad_keys;
-	if (shared->misread_time.attnum != 0)
-		scan->desc.decoder->misread_time = shared->misread_time;
 	shared->bad_values = 0;
 	shared->bad_keys = 0;
-	shared->misread_time.attnum = 0;
 	if (last)
 		shared->collected = true;
 	SpinLockRelease(&shared->mutex);

@@ -115,6 +115,7 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 		desc->expr_types[foreach_current_index(lc)] = exprType(lfirst(lc));
 	if (runs && estate->es_snapshot != NULL && mapping->options->can->writes)
 	{
+		htable_refuse_second_server(mapping->serverid, mapping->table_name);
 		htable_loads_refuse(mapping->serverid, mapping->table_name, "read");
 		desc->pending = htable_pending_find(mapping->serverid, mapping->table_name);
 		desc->command = estate->es_snapshot->curcid;

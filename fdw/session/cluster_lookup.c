@@ -85,3 +85,20 @@ htable_cluster_of(HtableConnection *connection, const char *table_name)
 	cluster->was_located = true;
 	return cluster;
 }
+
+uint64
+htable_find_cluster_id(Oid serverid)
+{
+	uint64		id = htable_cluster_of_server(serverid).id;
+	HtableConnection *connection;
+	const HtableCluster *cluster;
+	rc_error	ignored;
+
+	if (id != 0 || GetForeignServerExtended(serverid, FSV_MISSING_OK) == NULL ||
+		!htable_session_can_connect(serverid, GetUserId()))
+		return id;
+	htable_session_own(connection = htable_session_acquire_before_update(serverid, GetUserId()));
+	id = (cluster = htable_try_identify_cluster(connection, NULL, &ignored)) != NULL ? cluster->id : 0;
+	htable_session_release_owned(connection);
+	return id;
+}

@@ -15,6 +15,12 @@
 /* How long servers are trusted to have the comparator for positions.  A server that lacks it raises an error. */
 #define COMPARES_POSITIONS_TTL_MS	600000
 
+/* How long a cluster is trusted to have no visibility labels.  Turning them on takes a restart of all its servers. */
+#define NO_LABELS_TTL_MS			60000
+
+/* The master creates this table when it loads VisibilityController (VisibilityConstants.LABELS_TABLE_NAME). */
+#define LABELS_TABLE				"hbase:labels"
+
 /* How long a negative answer, or the lack of one, is used.  It is never wrong, and only costs reads. */
 #define NEGATIVE_ANSWER_TTL_MS		60000
 
@@ -168,6 +174,25 @@ htable_cluster_compares_positions(HtableConnection *connection, const char *tabl
 	rc_read		read = {.table = htable_text_bytes(table_name),.ranges = &(rc_range) {.start = key},.nranges = 1};
 
 	return answer_for_cluster(connection, "positions", COMPARES_POSITIONS_TTL_MS, server_of_read_is_new_enough, &read);
+}
+
+/* The table outlasts the coprocessor that has made it.  But without it, a cluster needs no answer of its master. */
+static bool
+lacks_visibility_labels(HtableConnection *connection, const void *table_name)
+{
+	rc_error	err;
+
+	if (htable_locate_table(connection, LABELS_TABLE, NULL, &err))
+		return !htable_cluster_may_hide_cells(connection, htable_session_connect_timeout(connection));
+	if (err.status != RC_TABLE_MISSING)
+		htable_raise(connection, table_name, &err);
+	return true;
+}
+
+bool
+htable_cluster_has_labels(HtableConnection *connection, const char *table_name)
+{
+	return !answer_for_cluster(connection, "no labels", NO_LABELS_TTL_MS, lacks_visibility_labels, table_name);
 }
 
 /* ---- the report ---- */

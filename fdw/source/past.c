@@ -119,7 +119,7 @@ htable_past_check(HtableConnection *connection, const HtableMapping *mapping,
 		return;
 	families = htable_families_learn(connection, mapping->table_name,
 									 must_know ? 0 : htable_session_connect_timeout(connection), &err);
-	if (families == NULL && must_know)
+	if (families == NULL && must_know && err.status != RC_ACCESS_DENIED)
 		htable_raise(connection, mapping->table_name, &err);
 	if (families == NULL && err.status == RC_TABLE_MISSING)
 		return;					/* which is the read's to say */

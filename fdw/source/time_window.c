@@ -11,6 +11,7 @@
  * an older one.  Such tables get no upper bound.
  */
 #include "source.h"
+#include "fdw/phoenix/phoenix.h"
 
 #include "access/xact.h"
 
@@ -34,9 +35,14 @@ static HtableRangeTrust
 trust_of_scan(const HtableScanDesc *desc)
 {
 	const HtableMapping *mapping = desc->mapping;
+	HtableRangeTrust trust = htable_time_range_trust(desc->connection, mapping->table_name, mapping->families,
+													 mapping->nfamilies, mapping->options->trust_time_range);
 
-	return htable_time_range_trust(desc->connection, mapping->table_name, mapping->families, mapping->nfamilies,
-								   mapping->options->trust_time_range);
+	/* Phoenix keeps deleted cells whatever the family says (BaseScannerRegionObserver.preStoreScannerOpen). */
+	if (trust == HTABLE_RANGE_FINDS_CELLS && htable_may_be_phoenix_table(mapping) &&
+		htable_phoenix_definition(desc->connection, mapping->table_name, NULL) != NULL)
+		return HTABLE_RANGE_FINDS_KEYS;
+	return trust;
 }
 
 void

@@ -212,6 +212,7 @@ static const struct
 	{"ReplicationPeerNotFoundException", RC_SERVER_FINAL},
 	{"RowTooBigException", RC_SERVER_FINAL},
 	{"UnknownRegionException", RC_SERVER_FINAL},
+	{"WriteAttemptedOnReadOnlyClusterException", RC_SERVER_FINAL},
 	{"WrongRowIOException", RC_SERVER_FINAL},
 
 	/*

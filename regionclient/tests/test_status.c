@@ -134,7 +134,7 @@ static const char *const final[] = {
 	"security.visibility.InvalidLabelException", "security.visibility.LabelAlreadyExistsException",
 	"ReplicationPeerNotFoundException",
 	"exceptions.MergeRegionException", "client.RowTooBigException",
-	"UnknownRegionException", "client.WrongRowIOException",
+	"UnknownRegionException", "client.WrongRowIOException", "WriteAttemptedOnReadOnlyClusterException",
 };
 
 static void

@@ -17,7 +17,7 @@ my ($port) = $ENV{HTABLE_RS_ADDRESS} =~ /:(\d+)$/;
 my $gate = HTableGate->for_sandbox;
 my ($table, $asked, $moved) = map { $t->table($_) } qw(t asked moved);
 my $is_new = !HTableTest::release_is_before('2.4.5');
-$t->make_server($db, 'gated', hosts => $gate->hosts, write_mode => 'transaction');
+$t->make_server($db, 'gated', hosts => $gate->hosts);
 $gate->watch(qw(ExecService Get));
 
 # Returns the table's descriptor as HBase has stored it.

@@ -307,7 +307,7 @@ SKIP:
 	declare('many', $columns, table_name => $many, insert_mode => 'upsert');
 
 	# Insert one key through two foreign servers: COMMIT's check for existing rows cannot foresee that conflict.
-	$t->make_server($db, 'second', write_mode => 'transaction');
+	$t->make_server($db, 'second');
 	$db->do("CREATE FOREIGN TABLE again ($columns)"
 		. " SERVER second OPTIONS (table_name '$many', family 'cf', row_marker 'cf:_')");
 	$db->do("ALTER FOREIGN TABLE many OPTIONS (row_marker 'cf:_')");

@@ -40,7 +40,7 @@ my @accounts = qw(checking savings);
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
 sub key_of { return sprintf '%03d', $_[0] * 49 }
 
-$t->make_server($pg->db, 'hbase', write_mode => 'transaction', operation_timeout => '120s');
+$t->make_server($pg->db, 'hbase', operation_timeout => '120s');
 $t->htool(map { join "\t", 'create', $t->table($_), 'cf', 250, 500, 750 } @accounts, 'booking', 'large');
 $t->htool("load\t" . $t->table('savings') . "\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint");
 $pg->run('CREATE SEQUENCE ids', 'CREATE TABLE receipt (id serial PRIMARY KEY, k text)', 'CREATE TABLE raise ()');
@@ -219,7 +219,7 @@ $pg->run('CREATE DATABASE second');
 for my $db (map { $pg->session($_) } @databases)
 {
 	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw; CREATE TABLE receipt (k text)');
-	$t->make_server($db, 'hbase', write_mode => 'transaction', operation_timeout => '2s');
+	$t->make_server($db, 'hbase', operation_timeout => '2s');
 	$db->do("CREATE FOREIGN TABLE $_ ($key, n int) SERVER hbase OPTIONS (table_name '" . $t->table($_)
 		. "', family 'cf', exclusive 'true')") for @sides;
 }

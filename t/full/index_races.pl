@@ -37,7 +37,7 @@ my $dir = File::Temp->newdir;
 my $table = $t->table('item');
 my @indexed = qw(u a);
 
-$t->make_server($pg->db, 'hbase', write_mode => 'transaction', operation_timeout => '120s');
+$t->make_server($pg->db, 'hbase', operation_timeout => '120s');
 $t->htool("create\t$table\tcf\t" . '\x80\x00\x00\x0A');
 $pg->run('CREATE SEQUENCE ids START ' . FIRST_APPENDED, 'CREATE TABLE receipt (id int)',
 	'CREATE FOREIGN TABLE item (id int, u text COLLATE "C", a int, b int, n int NOT NULL DEFAULT 0) SERVER hbase'

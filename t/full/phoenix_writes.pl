@@ -182,7 +182,7 @@ for my $mode (@modes)
 
 my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi ExecService));
-$t->make_server($db, 'gated', hosts => $gate->hosts, write_mode => 'transaction');
+$t->make_server($db, 'gated', hosts => $gate->hosts);
 declare('gated', $columns, q{row_marker '0:_0'}, 'gated');
 
 sub at_write

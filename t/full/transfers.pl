@@ -38,7 +38,7 @@ my $t = HTableTest->begin('transfers');
 my $db = $t->connect;
 my $dir = File::Temp->newdir;
 
-$t->make_server($db, 'patient', operation_timeout => '120s', write_mode => 'transaction');
+$t->make_server($db, 'patient', operation_timeout => '120s');
 sub key_of { return sprintf '%03d', $_[0] * 97 }
 
 sub make_accounts

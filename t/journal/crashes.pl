@@ -19,7 +19,7 @@ my $t = HTableTest->begin('crashes', bare => 1);
 my $pg = HTableNode->new('app', shared_preload_libraries => '', log_line_prefix => '%e ');
 my @tables = qw(checking savings);
 srand($ENV{HTABLE_TEST_SEED} // 1);
-$t->make_server($pg->db, 'hbase', write_mode => 'transaction');
+$t->make_server($pg->db, 'hbase');
 for (@tables)
 {
 	$t->htool("create\t" . $t->table($_) . "\tcf\t5");

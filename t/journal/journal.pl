@@ -21,8 +21,8 @@ my $gate = HTableGate->for_sandbox;
 my %hbase = map { $_ => $t->table($_) } qw(head item);
 $gate->watch(qw(Multi Mutate BulkLoadHFile));
 $t->htool("create\t$hbase{head}\tcf", "create\t$hbase{item}\tcf,VERSIONS=3\tm");
-$t->make_server($pg->db, 'direct', write_mode => 'transaction');
-$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
+$t->make_server($pg->db, 'direct');
+$t->make_server($pg->db, 'gated', hosts => $gate->hosts);
 HTableBulk::use_staging($pg->db, 'gated');
 my $columns = q{k text OPTIONS (column ':key') COLLATE "C", n int, v text};
 for ([qw(head head direct)], [qw(item item gated)], [qw(seen item direct)],

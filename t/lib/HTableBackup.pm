@@ -31,7 +31,7 @@ sub new
 	my $self = bless { t => $t, prefix => "tap_$t->{name}_$$" . '_', copies => 0 }, $class;
 	$self->{pg} = HTableNode->new('app', SETTINGS, %settings);
 	$self->{keeper} = $t->connect;
-	$t->make_server($self->{pg}->db, 'hbase', write_mode => 'transaction', move_layout => 'packed');
+	$t->make_server($self->{pg}->db, 'hbase', move_layout => 'packed');
 	return $self;
 }
 

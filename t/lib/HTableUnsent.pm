@@ -34,7 +34,7 @@ sub declare
 {
 	my ($self, $db) = @_;
 	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw');
-	$self->{t}->make_server($db, 'hbase', write_mode => 'transaction');
+	$self->{t}->make_server($db, 'hbase');
 	$db->do(qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C", note text) SERVER hbase}
 		. " OPTIONS (table_name '$self->{hbase}{$_}', family 'cf', row_marker 'cf:_', exclusive 'on')")
 		for qw(debit credit);

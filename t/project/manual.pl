@@ -181,7 +181,7 @@ sub prepare
 	$t->htool((map { "drop\t$_" } @{ $CREATES{$name} // [] }), map { "create\t$_\td" } @{ $EXPECTS{$name} // [] });
 	return if grep { $_->{sql} =~ /^ *CREATE EXTENSION .*htable_fdw/m } @steps;
 	$pg->run('CREATE EXTENSION htable_fdw');
-	$t->make_server($pg->db, 'hbase', write_mode => 'transaction');
+	$t->make_server($pg->db, 'hbase');
 	return $pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase');
 }
 

@@ -27,7 +27,7 @@ sub install
 	my ($version) = @_;
 	$pg->run('SET client_min_messages = error; DROP SCHEMA public CASCADE; CREATE SCHEMA public',
 		"CREATE EXTENSION htable_fdw VERSION '$version'");
-	$t->make_server($pg->db, 'hbase', write_mode => 'transaction', truncatable => 'on');
+	$t->make_server($pg->db, 'hbase', truncatable => 'on');
 	my $options = "SERVER hbase OPTIONS (table_name '$table', family 'cf', key 'k'";
 	$pg->run("CREATE FOREIGN TABLE f (k text, v text) $options, exclusive 'true')",
 		'CREATE TABLE parent (k text, v text) PARTITION BY LIST (k)',

@@ -22,8 +22,8 @@ my $gate = HTableGate->for_sandbox;
 my %hbase = map { $_ => $t->table($_) } qw(debit credit large);
 $gate->watch(qw(Multi Mutate));
 $t->htool(map { "create\t$_\tcf" } values %hbase);
-$t->make_server($pg->db, 'direct', write_mode => 'transaction');
-$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
+$t->make_server($pg->db, 'direct');
+$t->make_server($pg->db, 'gated', hosts => $gate->hosts);
 
 my $is_packed = ($ENV{HTABLE_TEST_LAYOUT} // '') eq 'packed';
 

@@ -100,7 +100,7 @@ $committer->disconnect;
 
 my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi Mutate));
-$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
+$t->make_server($pg->db, 'gated', hosts => $gate->hosts);
 $pg->run(qq{CREATE FOREIGN TABLE far (k text OPTIONS (column ':key') COLLATE "C", note text) SERVER gated}
 	. " OPTIONS (table_name '$u->{hbase}{credit}', family 'cf', row_marker 'cf:_', exclusive 'on')");
 sub lose { return $_[3] =~ /cut here/ ? 'request' : undef }

@@ -20,7 +20,7 @@ my $pg = $u->{pg};
 my $table = $t->table('reading');
 my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi Mutate));
-$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
+$t->make_server($pg->db, 'gated', hosts => $gate->hosts);
 $pg->run(qq{CREATE FOREIGN TABLE $_->[0] (k text OPTIONS (column ':key') COLLATE "C", note text,}
 	. qq{ at timestamptz(3) OPTIONS (column ':timestamp')) SERVER $_->[1]}
 	. " OPTIONS (table_name '$table', family 'cf', exclusive 'on')") for [qw(reading hbase)], [qw(gated gated)];

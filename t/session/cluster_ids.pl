@@ -27,7 +27,7 @@ my %servers = (bootstrapped => { HTableTest::other_address() },
 $t->htool(HTableLiar::other_cluster($parent, 'apart'));
 for my $name (sort keys %servers)
 {
-	$t->make_server($pg->db, $name, write_mode => 'transaction', %{ $servers{$name} });
+	$t->make_server($pg->db, $name, %{ $servers{$name} });
 	$pg->run(qq{CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE "C", note text) SERVER $name}
 		. " OPTIONS (table_name '$u->{hbase}{debit}', family 'cf', row_marker 'cf:_')");
 }

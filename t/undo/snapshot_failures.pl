@@ -19,7 +19,7 @@ my $t = HTableTest->begin('snapshot_failures', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off');
 my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi Mutate));
-$t->make_server($pg->db, $_, mvcc => 'on', write_mode => 'transaction') for qw(gated direct);
+$t->make_server($pg->db, $_, mvcc => 'on') for qw(gated direct);
 $t->htool(map { "create\t" . $t->table($_) . "\td" } qw(debit credit shared));
 for my $name (qw(debit credit shared))
 {
