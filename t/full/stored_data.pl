@@ -159,6 +159,7 @@ subtest 'a mirror of 1.2' => sub {
 	install_current();
 	$t->htool("delete\t$rows\t3\t-\t-\t-", "delete\t$rows\t004\t-\t-\t-", put($rows, 10, 'a', 'v', 'v10'));
 	ok(HTableNode::eventually(sub { $pg->logged =~ /too old/ }), 'the mirror stops before the update');
+	is($pg->value('SELECT count(*) FROM watching'), 1, '... and is listed');
 	update_extension();
 	ok($pg->follows('f', 'l', 'k, v'), '... and then catches up, also with keys in another spelling');
 	is($pg->value('SELECT path FROM l WHERE k = 10'), '"$user", public', '... with the built-in search_path');
@@ -473,11 +474,20 @@ for my $version (qw(1.4 1.11))
 
 		restart();
 		$old = session_of($version);
-		$old->do($row);
-		$new = session_of($current);
-		is(state_of($new, $lock), '', 'the new library works beside an old session that has only read');
-		is(state_of($old, 'UPDATE account SET n = n + 1'), '55000', '... which then cannot write');
+		is(state_of(session_of($current), $row), '', 'the new library works beside an old session that is unused');
+		is(state_of($old, 'UPDATE account SET n = n + 1'), '55000', '... which then cannot lock a row');
 	};
+}
+
+for my $version (qw(1.7 1.11))
+{
+	begin_with($version);
+	restart();
+	$pg->run(q{SET htable_fdw.write_mode = through; INSERT INTO account VALUES ('b', 1)});
+	my $new = session_of($current);
+	update_extension();
+	like(state_of($new, 'CALL htable_backup()') . $new->errstr, qr/^55000.*Restart PostgreSQL/s,
+		"a session of $version that locks no row keeps the new library out, too");
 }
 
 subtest 'sessions find the shared row locks without their files' => sub {

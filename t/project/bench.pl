@@ -73,14 +73,14 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 {
 	# A regression on the published page must not count in the checks below.
 	local %Bench::Limits::regression;
-	is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
-		'the published page shows the recorded figures');
-	my @sources = (text_of('../../README.md'), decode_json(text_of('latest.json')), text_of('layouts.md'));
+	my @reports = map { decode_json(text_of("$_.json")) } qw(latest copy/latest);
+	is(Bench::Report::markdown($reports[0]), text_of('latest.md'), 'the published page shows the recorded figures');
+	my @sources = (text_of('../../README.md'), @reports, text_of('layouts.md'));
 	is(Bench::Headlines::readme(@sources), $sources[0], '... and so does the README');
 
-	my (undef, $latest, $layouts) = @sources;
+	my $layouts = $sources[-1];
 	my $headlines = sub {
-		eval { Bench::Headlines::readme("<!-- bench/publish -->\n<!-- end -->\n", $latest, $_[0]) } // $@;
+		eval { Bench::Headlines::readme("<!-- bench/publish -->\n<!-- end -->\n", @reports, $_[0]) } // $@;
 	};
 	my $cells = qr/^\| 5000 point queries \K.*/m;
 	like($headlines->($layouts =~ s{$cells}{| 1 | 2 | 3 | 4 | 5 |}r), qr/by key, ms \| 1 \| 2 \| 3 \|$/m,

@@ -131,6 +131,16 @@ subtest 'a session follows the version of its database' => sub {
 	like($pg->refusal('TABLE f'), $REFUSED, 'an old version that is installed anew is refused');
 };
 
+subtest "sessions that are at work notice nothing of the update from $NEEDED" => sub {
+	install($NEEDED);
+	my ($busy, $watcher) = map { $pg->session } 1, 2;
+	$busy->do(q{BEGIN; INSERT INTO f VALUES ('b', 'new')});
+	$watcher->do('PREPARE watch AS SELECT count(*) >= 0 FROM htable_stat_servers, htable_incomplete_commits');
+	$pg->run('ALTER EXTENSION htable_fdw UPDATE');
+	is(state_of($busy, 'COMMIT') . outcome($watcher, 'EXECUTE watch'), 1, 'a transaction commits, and a view is read');
+	is(outcome($busy, q{DELETE FROM f WHERE k = 'b' RETURNING v}), 'new', 'the row has been written');
+};
+
 for my $version (qw(1.0 1.5 1.10))
 {
 	install($version);

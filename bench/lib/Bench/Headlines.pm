@@ -14,11 +14,12 @@ my @MOVED = (
 	'2000 COMMITs of one UPDATE' => '2000 COMMITs of one UPDATE',
 	'INSERT of a quarter' => 'INSERT of a quarter of the rows');
 
-# Maps the name of each comparison in latest.json to its title in the README.  ROWS is the size of the table.
+# Maps the name of each comparison in latest.json and copy/latest.json to its title in the README.  ROWS is the size of the table.
 my @CACHED = (
 	'full scan' => 'scan ROWS rows',
 	'point query, prepared' => 'one key, prepared',
-	'COPY, upsert mode' => 'COPY ROWS upserts, mode `through`');
+	'COPY, upsert mode' => 'COPY ROWS upserts, sorted keys',
+	'COPY, upsert mode, shuffled keys' => 'the same, shuffled keys');
 
 use constant NOT_RUN => 'not run';
 
@@ -68,15 +69,16 @@ sub moved_table
 		map { moved_row($layouts, @$_) } pairs @MOVED);
 }
 
-# Returns the README with the figures of $report (latest.json, decoded), and of the text of layouts.md.
+# Returns the README with the figures of $report and $copy (each a latest.json, decoded), and of the text of layouts.md.
 sub readme
 {
-	my ($readme, $report, $layouts) = @_;
+	my ($readme, $report, $copy, $layouts) = @_;
 	my $hardware = "$report->{setting}{cores} cores ($report->{setting}{processor})";
-	die "the results were not all measured on $hardware\n" if $layouts !~ / \Q$hardware\E/;
+	die "the results were not all measured on $hardware\n"
+		if $layouts !~ / \Q$hardware\E/ || grep { $copy->{setting}{$_} ne $report->{setting}{$_} } qw(cores processor);
 	my $figures = "Clients and servers shared $hardware.\n\n" . moved_table($layouts)
 		. Bench::Report::table([ 'cached cells, ms', 'htable_fdw', 'Java, one thread', 'Phoenix' ],
-			map { cached_row($report, @$_) } pairs @CACHED);
+			map { cached_row($_->[0] =~ /^COPY/ ? $copy : $report, @$_) } pairs @CACHED);
 	$readme =~ s{^<!-- bench/publish -->\n\K.*?(?=^<!-- end -->$)}{$figures}ms
 		or die "the README has no place for the figures\n";
 	return $readme;

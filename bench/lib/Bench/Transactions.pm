@@ -48,7 +48,6 @@ sub beside
 	my $db = $run->{$place}->db;
 	my $table = declare($db, $place, 'upsert');
 	my $other = Bench::Fdw->connect($place)->db;
-	$_->do("SET htable_fdw.write_mode = 'transaction'") for $db, $other;
 	my $update = $other->prepare("UPDATE $table SET name = name || 'y' WHERE id = 'one'");
 	my (@ms, @alone);
 	$db->do("INSERT INTO $table VALUES ('one', 'x')");
@@ -69,7 +68,6 @@ sub beside
 		$db->pg_result;
 	}
 	$other->disconnect;
-	$db->do('RESET htable_fdw.write_mode');
 	$db->do("DROP FOREIGN TABLE $table");
 	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table);
 	return { value => median(@ms), unit => 'ms', detail => { beside_ms => spread(@ms), alone_ms => spread(@alone) } };

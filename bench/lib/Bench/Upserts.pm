@@ -41,7 +41,6 @@ sub compare
 	my ($run, $place) = @_;
 	my $db = $run->{$place}->db;
 	my %ms;
-	$db->do("SET htable_fdw.write_mode = 'transaction'");
 	declare($db, $place, $_) for sort keys %conflict;
 	for my $round (0 .. $run->{rounds})
 	{
@@ -64,7 +63,6 @@ sub compare
 		$db->do("DROP FOREIGN TABLE bench_$kind");
 		$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, "bench_$kind");
 	}
-	$db->do('RESET htable_fdw.write_mode');
 	return map {
 		{ name => "100 000 upserts, $_", value => median(@{ $ms{$_} }) / median(@{ $ms{upsert} }),
 			unit => "x the time of insert_mode 'upsert'",

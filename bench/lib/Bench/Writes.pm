@@ -6,7 +6,7 @@ package Bench::Writes;
 use strict;
 use warnings;
 
-use List::Util qw(min);
+use List::Util qw(min shuffle);
 
 use Bench::Jvm;
 use Bench::Measure qw(median spread peak_kb);
@@ -20,7 +20,7 @@ use constant {
 	ROUNDS => 3,				# at most: a round is a minute
 };
 
-# Files of rows: all, and those for INSERT's promise.
+# Files of rows: all, the same shuffled, and those for INSERT's promise.
 sub files
 {
 	my ($rows) = @_;
@@ -31,7 +31,20 @@ sub files
 		Bench::Jvm::run('bench-file', $path, $file{$name});
 		$file{$name} = $path;
 	}
-	return \%file;
+	return { %file, shuffled => shuffled($file{all}) };
+}
+
+# Writes the lines of a file in an order that is the same in every run, and returns the new file's name.
+sub shuffled
+{
+	my ($sorted) = @_;
+	my $path = $sorted =~ s/\.tsv\z/-shuffled.tsv/r;
+	open my $in, '<', $sorted or die "$sorted: $!\n";
+	open my $out, '>', $path or die "$path: $!\n";
+	srand 1;
+	print {$out} shuffle readline $in;
+	close $out or die "$path: $!\n";
+	return $path;
 }
 
 sub declare
@@ -45,7 +58,7 @@ sub declare
 			. " OPTIONS (table_name '@{[TABLE]}', family 'cf', insert_mode '$mode')");
 	}
 	$db->do(q{CREATE FOREIGN TABLE w_recommended (id text OPTIONS (column ':key') COLLATE "C", name text, age int, city text, score float8)}
-		. " SERVER near OPTIONS (table_name '@{[TABLE]}', family 'cf', write_mode 'transaction', encoding 'postgres', row_marker 'cf:_')");
+		. " SERVER near OPTIONS (table_name '@{[TABLE]}', family 'cf', encoding 'postgres', row_marker 'cf:_')");
 }
 
 # The sides: this machine's htable_fdw, and JVMs of their own.
@@ -75,7 +88,8 @@ sub contents
 	return $answer;
 }
 
-my @NAMES = ('COPY, upsert mode', 'COPY, insert mode', 'COPY, recommended configuration');
+my @NAMES = ('COPY, upsert mode', 'COPY, insert mode', 'COPY, recommended configuration',
+	'COPY, upsert mode, shuffled keys');
 
 sub names { return @NAMES }
 
@@ -88,6 +102,9 @@ sub comparisons
 		{ name => $NAMES[0], %both,
 			sides => [ fdw => { copy => "COPY w_upsert FROM '$file->{all}'" }, java => "1 load $file->{all}",
 				phoenix => "1 upsert $file->{all}" ] },
+		{ name => $NAMES[3], %both,
+			sides => [ fdw => { copy => "COPY w_upsert FROM '$file->{shuffled}'" },
+				java => "1 load $file->{shuffled}" ] },
 		{ name => $NAMES[1], %both,
 			sides => [ fdw => { copy => "COPY w_insert FROM '$file->{some}'" },
 				java => "1 insert $file->{some} @{[IN_FLIGHT]}" ] },
@@ -102,7 +119,7 @@ sub comparisons
 				java => "1 insert $file->{some} @{[IN_FLIGHT]}" ] });
 }
 
-# htable_fdw alone: what the promise of INSERT costs, and what a COPY holds in memory.
+# htable_fdw alone, in mode "through": what the promise of INSERT costs, and what a COPY that streams holds in memory.
 sub checks
 {
 	my ($run, $side, $file) = @_;
@@ -115,6 +132,7 @@ sub checks
 			empty($side, 'fdw');
 			my $fdw = Bench::Fdw->connect('near');
 			$fdw->db->selectall_arrayref('SELECT * FROM w_upsert LIMIT 1');
+			$fdw->db->do(q{SET htable_fdw.write_mode = 'through'});
 			my $before = peak_kb($fdw->client_pid);
 			($ms{$mode}) = $fdw->perform({ copy => "COPY w_$mode FROM '$file->{some}'" });
 			push @grown, (peak_kb($fdw->client_pid) - $before) / 1024 if $round > 0;
