@@ -4,7 +4,7 @@
 \getenv quorum HTABLE_QUORUM
 CREATE SCHEMA conflict;
 SET search_path = conflict, public;
-CREATE SERVER conflict_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER conflict_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER conflict_hbase;
 SELECT htable_create_table('conflict_hbase', 'regress_conflict', '["cf", "other"]');
 CREATE FOREIGN TABLE t (id int OPTIONS (column ':key', encoding 'binary') NOT NULL, n int, s text DEFAULT 'x')

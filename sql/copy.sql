@@ -39,6 +39,11 @@ SELECT k FROM c WHERE k > 'k5';
 -- many rows, in batches of the table's batch_size
 COPY c FROM PROGRAM 'seq 1 5000 | sed "s/.*/m&\tx&\t&/"';
 SELECT count(*), sum(n), min(a), max(a) FROM c WHERE k LIKE 'm%';
+-- ... which mode through sends while COPY runs
+SET htable_fdw.write_mode = 'through';
+COPY c FROM PROGRAM 'seq 1 550 | sed "s/.*/l&\tx&\t&/"';
+RESET htable_fdw.write_mode;
+SELECT count(*), sum(n) FROM c WHERE k LIKE 'l%';
 -- upsert
 CREATE FOREIGN TABLE u (k text OPTIONS (column ':key') COLLATE "C", a text, n int)
   SERVER cpy_hbase OPTIONS (table_name 'regress_copy', family 'cf', row_marker 'cf:_', insert_mode 'upsert', durability 'async_wal');

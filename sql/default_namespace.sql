@@ -19,7 +19,10 @@ CREATE FOREIGN TABLE long (id text OPTIONS (column ':key') COLLATE "C", n int OP
 INSERT INTO long SELECT 'a' || i, i FROM generate_series(101, 300) AS i;
 -- a statement that reads by the one name what it writes by the other does not meet its own rows
 INSERT INTO short SELECT chr(ascii(id) + 1) || id, n FROM long WHERE id < 'd';
+-- ... nor in mode through, where it must write at its end
+SET htable_fdw.write_mode = 'through';
 INSERT INTO long SELECT 'd' || id, n FROM short WHERE id >= 'b';
+RESET htable_fdw.write_mode;
 SELECT left(id, 2) AS id, count(*) FROM short GROUP BY 1 ORDER BY 1;
 UPDATE long SET n = long.n + 1 FROM short s WHERE s.id = long.id AND s.n = 101;
 UPDATE long SET n = 0 WHERE id = 'a102';

@@ -40,16 +40,23 @@ SELECT * FROM t;
 SELECT shown('DELETE FROM t WHERE k = ''z''', 'HBase Columns');
 SELECT shown('DELETE FROM t WHERE s = ''z''', 'Compared Columns');
 EXPLAIN (VERBOSE, COSTS OFF) DELETE FROM t WHERE s = 'z' AND k > 'a';
+-- only in mode through does the statement send them
 -- (before HBase 2.3 a second mutation has the markers at the server's time)
+SET htable_fdw.write_mode = 'through';
 SELECT fact('DELETE FROM t WHERE k = ''z''', 'HBase Mutations') - :'before_2_3'::boolean::int AS fact;
+RESET htable_fdw.write_mode;
 SELECT count(*) FROM t;
 
--- a row that somebody changes after it was read
+-- a row that the statement's own function changes after it was read is refused, as in a local table
 INSERT INTO t VALUES ('r1', 's1', 1), ('r2', 's2', 2);
 CREATE FUNCTION meddle(query text) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN EXECUTE query; RETURN true; END $$;
 SELECT outcome($$DELETE FROM t WHERE s = 's1' AND meddle('UPDATE t SET s = ''new'' WHERE k = ''r1''')$$);
+-- in mode through that is like anybody's change
+SET htable_fdw.write_mode = 'through';
+SELECT outcome($$DELETE FROM t WHERE s = 's1' AND meddle('UPDATE t SET s = ''new'' WHERE k = ''r1''')$$);
 SELECT outcome($$DELETE FROM t WHERE s = 's2' AND meddle('DELETE FROM t WHERE k = ''r2''')$$);
 SELECT outcome($$DELETE FROM t WHERE k = 'r1' AND meddle('DELETE FROM t WHERE k = ''r1''')$$);
+RESET htable_fdw.write_mode;
 SELECT * FROM t;
 
 -- keys in other forms are the right rows

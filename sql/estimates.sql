@@ -60,12 +60,17 @@ SELECT estimate('TABLE a') > 500 AS many;
 SELECT rpcs - :before AS calls FROM htable_get_connections() WHERE server_name = 'estimates_hbase';
 DELETE FROM a WHERE id <> 'a1';
 SELECT estimate('TABLE a') AS a;
--- what a statement that fails leaves behind, too
+-- a statement that fails leaves nothing behind
 CREATE FUNCTION fails_late(i int) RETURNS text LANGUAGE plpgsql AS $$ BEGIN IF i = 3000 THEN RAISE 'late'; END IF; RETURN 'n' || i; END $$;
+SELECT outcome('INSERT INTO a SELECT fails_late(i), ''x'' FROM generate_series(1, 3000) AS i');
+SELECT estimate('TABLE a') AS a;
+-- what it leaves in mode through counts
+SET htable_fdw.write_mode = 'through';
 SET client_min_messages = error;
 SELECT outcome('INSERT INTO a SELECT fails_late(i), ''x'' FROM generate_series(1, 3000) AS i');
 RESET client_min_messages;
 SELECT estimate('TABLE a') > 500 AS many;
+RESET htable_fdw.write_mode;
 ALTER FOREIGN TABLE b OPTIONS (ADD truncatable 'true');
 TRUNCATE b;
 SELECT ask('b');

@@ -1,7 +1,8 @@
 --
 -- IMPORT FOREIGN SCHEMA: the tables of a namespace, with the columns that a
 -- sample of rows shows; htable_describe() says what they were decided by.
--- Apache Phoenix's SYSTEM.CATALOG is there, too.
+-- Apache Phoenix's SYSTEM.CATALOG is there, too.  The sandbox's databases have the
+-- locale C.UTF-8, which sorts by bytes, so by default no column needs COLLATE "C".
 --
 \getenv quorum HTABLE_QUORUM
 \getenv master HTABLE_MASTER_ADDRESS
@@ -66,6 +67,14 @@ IMPORT FOREIGN SCHEMA regress_import LIMIT TO (spread) FROM SERVER import_hbase 
 SELECT * FROM declared('few');
 DROP FOREIGN TABLE few.spread;
 IMPORT FOREIGN SCHEMA regress_import LIMIT TO (spread) FROM SERVER import_hbase INTO few OPTIONS (sample_rows '1');
+SELECT * FROM declared('few');
+
+-- the collation "C" on request
+DROP FOREIGN TABLE few.spread;
+IMPORT FOREIGN SCHEMA regress_import LIMIT TO (spread) FROM SERVER import_hbase INTO few OPTIONS (collation 'C');
+SELECT * FROM declared('few');
+DROP FOREIGN TABLE few.spread;
+IMPORT FOREIGN SCHEMA regress_import LIMIT TO (spread) FROM SERVER import_hbase INTO few OPTIONS (collation 'C', shape 'cells');
 SELECT * FROM declared('few');
 
 -- integers where all that was seen may be some; names in lower case, but for those that are taken

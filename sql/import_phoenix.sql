@@ -1,6 +1,7 @@
 --
 -- IMPORT FOREIGN SCHEMA of tables that Apache Phoenix made: what its catalogue
 -- says of them becomes the declaration (sql/fixtures/import_phoenix.cells).
+-- The sandbox's locale C.UTF-8 sorts by bytes, so by default no column needs COLLATE "C".
 --
 \getenv quorum HTABLE_QUORUM
 \getenv srcdir PG_ABS_SRCDIR
@@ -40,6 +41,11 @@ SELECT * FROM phx.types;
 SELECT * FROM phx.names;
 \x off
 SELECT * FROM phx.one_cell ORDER BY k;
+-- A table with a conditional TTL was skipped, but can be declared by hand.
+CREATE FOREIGN TABLE phx.defaults (
+  k text OPTIONS (column ':key') NOT NULL,
+  v integer OPTIONS (column '0:\x80\x0B', missing '\x80\x00\x00\x05'), w integer OPTIONS (column '0:\x80\x0C')
+) SERVER hb_import OPTIONS (table_name 'REGRESS.DEFAULTS', encoding 'phoenix', row_marker '0:\x00\x00\x00\x00');
 SELECT * FROM phx.defaults;
 SELECT * FROM phx.indexed;
 SELECT * FROM phx.key_only ORDER BY a;
@@ -70,6 +76,11 @@ IMPORT FOREIGN SCHEMA "REGRESS" LIMIT TO ("NAMES", "mapped", "none") FROM SERVER
 IMPORT FOREIGN SCHEMA regress2 FROM SERVER hb_import INTO kept;
 SELECT tab, col, type FROM declared('kept');
 SELECT count(*) FROM kept."ELSEWHERE";
+
+-- the collation "C" on request; a view with a condition is skipped even if it is named
+CREATE SCHEMA phx_c;
+IMPORT FOREIGN SCHEMA "REGRESS" LIMIT TO ("INDEXED", "ORDERS_SOME") FROM SERVER hb_import INTO phx_c OPTIONS (collation 'C');
+SELECT * FROM declared('phx_c');
 
 -- a schema that is a namespace of HBase, with a table that Phoenix does not know
 CREATE SCHEMA mapped;
@@ -110,15 +121,17 @@ SELECT * FROM phx_shared.flag_key WHERE f;
 SELECT outcome('SELECT price FROM phx_shared.named');
 ALTER FOREIGN TABLE phx_shared.named ALTER price TYPE numeric;
 SELECT price FROM phx_shared.named WHERE k = 'a';
--- Writes keep Phoenix's sizes and bytes.  A condition on Phoenix's own true needs no lookup.
+-- Writes keep Phoenix's sizes and bytes.  In mode through, a condition on Phoenix's own true needs no lookup.
 SELECT outcome($$INSERT INTO phx_shared.named (k, note) VALUES ('d', 'too long')$$);
 INSERT INTO phx_shared.named (k, ok, note, code) VALUES ('d', true, 'short', 'x');
 CREATE FOREIGN TABLE phx_shared.bytes (k text OPTIONS (column ':key'), "OK" bytea, "CODE" bytea)
   SERVER hb_import OPTIONS (table_name 'REGRESS_SHARED.NAMED', family 'd', encoding 'binary');
 SELECT * FROM phx_shared.bytes WHERE k = 'd';
+SET htable_fdw.write_mode = 'through';
 SELECT fact($$UPDATE phx_shared.named SET note = 'taken' WHERE k = 'd' AND ok$$, 'HBase RPCs') =
        fact($$UPDATE phx_shared.named SET note = 'taken' WHERE k = 'd' AND note = 'taken'$$, 'HBase RPCs') AS as_cheap;
 UPDATE phx_shared.named SET ok = false WHERE k IN ('a', 'c') AND ok;
+RESET htable_fdw.write_mode;
 SELECT k, ok, note FROM phx_shared.named ORDER BY k;
 INSERT INTO phx_shared.arrays VALUES ('a', '{1.255}', '{abc}') RETURNING *;
 SELECT outcome($$INSERT INTO phx_shared.arrays (k, tags) VALUES ('b', '{abcd}')$$);
@@ -141,4 +154,4 @@ SELECT outcome('ALTER FOREIGN TABLE phx.by_time OPTIONS (SET read_only_reason ''
 
 SET client_min_messages = warning;
 DROP SERVER hb_import CASCADE;
-DROP SCHEMA import_phoenix, phx, kept, mapped, hbase_only, broken, phx_shared CASCADE;
+DROP SCHEMA import_phoenix, phx, phx_c, kept, mapped, hbase_only, broken, phx_shared CASCADE;

@@ -1,6 +1,6 @@
 --
--- UPDATE t SET n = n + k of rows whose keys are fixed: one Increment, exactly as
--- SQL adds.  The fixture must be new: numbers stay.
+-- UPDATE t SET n = n + k of rows whose keys are fixed: in mode through one
+-- Increment, exactly as SQL adds.  The fixture must be new: numbers stay.
 --
 \getenv quorum HTABLE_QUORUM
 \getenv srcdir PG_ABS_SRCDIR
@@ -9,7 +9,7 @@ SET search_path = inc, public;
 \set ECHO none
 \i :srcdir/sql/include/common.sql
 \set ECHO all
-CREATE SERVER inc_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
+CREATE SERVER inc_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'through');
 CREATE USER MAPPING FOR CURRENT_USER SERVER inc_hbase;
 CREATE FOREIGN TABLE t (
   k text OPTIONS (column ':key') COLLATE "C",

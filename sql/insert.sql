@@ -39,10 +39,15 @@ INSERT INTO t VALUES ('foreign2', 'new', 1);
 SELECT outcome('INSERT INTO t VALUES (''d1'', ''x'', 1), (''d2'', ''x'', 1), (''d1'', ''y'', 2)');
 SELECT count(*) FROM t WHERE k IN ('d1', 'd2');
 -- ... and when the two are in different batches the second is found all the same
+SELECT outcome('INSERT INTO t SELECT ''e'' || i % 1500, ''x'', i FROM generate_series(0, 1500) AS i');
+SELECT count(*) FROM t WHERE k ~ '^e\d+$';
+-- ... also in mode through, where the first batch stays
+SET htable_fdw.write_mode = 'through';
 SET client_min_messages = error;
 SELECT regexp_replace(outcome('INSERT INTO t SELECT ''e'' || i % 1500, ''x'', i FROM generate_series(0, 1999) AS i'), 'e\d+', 'e');
 SELECT count(*) FROM t WHERE k ~ '^e\d+$' AND n >= 1500;
 RESET client_min_messages;
+RESET htable_fdw.write_mode;
 
 -- ON CONFLICT DO NOTHING: the count and RETURNING are of the rows inserted
 INSERT INTO t VALUES ('one', 'y', 9), ('n1', 'x', 1), ('foreign', 'y', 9), ('n1', 'y', 9) ON CONFLICT DO NOTHING;
@@ -51,6 +56,10 @@ INSERT INTO t SELECT 'row' || i, 'again', i FROM generate_series(2001, 3500) AS 
 SELECT count(*), count(*) FILTER (WHERE a = 'again') FROM t WHERE k LIKE 'row%';
 SELECT outcome('INSERT INTO t VALUES (''one'', ''y'', 9) ON CONFLICT (k) DO NOTHING');
 SELECT outcome('INSERT INTO t VALUES (''one'', ''y'', 9) ON CONFLICT (k) DO UPDATE SET a = ''y''');
+SELECT * FROM t WHERE k = 'one';
+SET htable_fdw.write_mode = 'through';
+SELECT outcome('INSERT INTO t VALUES (''one'', ''y'', 9) ON CONFLICT (k) DO UPDATE SET a = ''y''');
+RESET htable_fdw.write_mode;
 
 -- a statement that reads the table does not see its own rows
 INSERT INTO t SELECT k || '_copy', a, n FROM t WHERE k IN ('one', 'two', 'three');
@@ -59,11 +68,18 @@ INSERT INTO t SELECT 'sub' || (SELECT count(*) FROM t WHERE k LIKE 'sub%'), a, n
 SELECT outcome('INSERT INTO t SELECT ''sub'' || (SELECT count(*) FROM t WHERE k LIKE ''sub%''), a, n FROM t WHERE k LIKE ''one%''');
 SELECT k FROM t WHERE k LIKE '%\_copy%' OR k LIKE 'sub%';
 
--- what is sent is not rolled back
+-- ROLLBACK discards a row
 BEGIN;
 INSERT INTO t VALUES ('kept', 'x', 1);
 ROLLBACK;
 SELECT * FROM t WHERE k = 'kept';
+-- in mode through, what is sent is not rolled back
+SET htable_fdw.write_mode = 'through';
+BEGIN;
+INSERT INTO t VALUES ('kept', 'x', 1);
+ROLLBACK;
+SELECT * FROM t WHERE k = 'kept';
+RESET htable_fdw.write_mode;
 -- a prepared statement, generic plans too
 PREPARE put(text, int) AS INSERT INTO t (k, n) VALUES ($1, $2);
 SET plan_cache_mode = force_generic_plan;
@@ -76,9 +92,16 @@ CREATE FOREIGN TABLE other (k text OPTIONS (column ':key') COLLATE "C", a text)
   SERVER ins_hbase OPTIONS (table_name 'regress_insert', family 'cf', row_marker 'cf:_');
 WITH w AS (INSERT INTO other VALUES ('with', 'one') RETURNING k) INSERT INTO t SELECT k || '2', 'two', 2 FROM w;
 SELECT outcome('WITH w AS (INSERT INTO other VALUES (''with3'', ''one'') RETURNING k) INSERT INTO t SELECT k, ''two'', 2 FROM w');
+SET htable_fdw.write_mode = 'through';
+SELECT outcome('WITH w AS (INSERT INTO other VALUES (''with3'', ''one'') RETURNING k) INSERT INTO t SELECT k, ''two'', 2 FROM w');
+RESET htable_fdw.write_mode;
 SELECT * FROM t WHERE k IN ('with', 'with2') ORDER BY k;
 
 -- ---- what EXPLAIN says ----
+EXPLAIN (COSTS OFF) INSERT INTO t VALUES ('e', 'x', 1);
+EXPLAIN (VERBOSE, COSTS OFF) INSERT INTO t SELECT k, a, n FROM t;
+-- in mode through, when it writes and how much
+SET htable_fdw.write_mode = 'through';
 EXPLAIN (COSTS OFF) INSERT INTO t VALUES ('e', 'x', 1);
 EXPLAIN (VERBOSE, COSTS OFF) INSERT INTO t SELECT k, a, n FROM t;
 CREATE FUNCTION said(query text) RETURNS TABLE (line text) LANGUAGE plpgsql AS $$
@@ -89,6 +112,7 @@ BEGIN
 END $$;
 SELECT * FROM said('INSERT INTO t SELECT ''ex'' || i FROM generate_series(1, 1700) AS i');
 SELECT * FROM said('INSERT INTO t SELECT ''ex'' || i FROM generate_series(1501, 2000) AS i ON CONFLICT DO NOTHING');
+RESET htable_fdw.write_mode;
 -- without a sentinel it is not exact, but what is there is found
 CREATE FOREIGN TABLE bare (k text OPTIONS (column ':key') COLLATE "C", a text NOT NULL, n int OPTIONS (encoding 'binary'))
   SERVER ins_hbase OPTIONS (table_name 'regress_insert', family 'cf');
@@ -96,6 +120,9 @@ EXPLAIN (COSTS OFF) INSERT INTO bare VALUES ('e', 'x', 1);
 INSERT INTO bare VALUES ('bare', 'x', 1);
 SELECT outcome('INSERT INTO bare VALUES (''bare'', ''x'', 1)');
 SELECT outcome('INSERT INTO bare SELECT ''bare'' || i % 1500, ''x'', i FROM generate_series(0, 1999) AS i');
+SET htable_fdw.write_mode = 'through';
+SELECT outcome('INSERT INTO bare SELECT ''bare'' || i % 1500, ''x'', i FROM generate_series(0, 1999) AS i');
+RESET htable_fdw.write_mode;
 INSERT INTO bare SELECT 'bare' || i % 1500, 'x', i FROM generate_series(0, 1999) AS i ON CONFLICT DO NOTHING;
 SELECT count(*) FROM bare WHERE k LIKE 'bare%';
 -- a NOT NULL column whose values are never empty is one
@@ -163,8 +190,11 @@ SELECT outcome('INSERT INTO t VALUES ('''')');
 SELECT outcome('INSERT INTO t VALUES (repeat(''k'', 32768))');
 INSERT INTO t VALUES (repeat('k', 32767));
 SELECT length(k) FROM t WHERE k LIKE 'kkk%';
--- a cell beyond what servers take
+-- a cell beyond what servers take fails the COMMIT, or in mode through the statement
+INSERT INTO t VALUES ('huge', repeat('x', 11 * 1024 * 1024));
+SET htable_fdw.write_mode = 'through';
 SELECT outcome('INSERT INTO t VALUES (''huge'', repeat(''x'', 11 * 1024 * 1024))');
+RESET htable_fdw.write_mode;
 
 -- ---- constraints, generated columns, views ----
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);

@@ -44,7 +44,12 @@ SELECT k, f, q, t, b FROM c WHERE k = 'c';
 SELECT outcome(format('INSERT INTO c VALUES (%s)', x)) FROM unnest(ARRAY[
   $$'c', 'cf', 'q', 10, 'again'$$, $$'c', 'cf', 'empty', 10, 'again'$$, $$'c', NULL, 'q', 10, 'x'$$, $$'c', 'cf', NULL, 10, 'x'$$,
   $$'c', 'cf', 'q', 11$$, $$'c', 'cf', 'q', 11, 'x', 'y'$$, $$'c', 'cf', 'q', 11, 'x', NULL, 'DeleteColumn'$$,
-  $$'c', 'nope', 'q', 11, 'x'$$, $$'gone', 'cf', 'v', 4000, 'hidden'$$, $$'c', 'cf', 'q', 11, 'x', 'x', 'Put'$$]) AS x;
+  $$'gone', 'cf', 'v', 4000, 'hidden'$$, $$'c', 'cf', 'q', 11, 'x', 'x', 'Put'$$]) AS x;
+-- a family that does not exist fails the COMMIT, or in mode through the statement
+INSERT INTO c VALUES ('c', 'nope', 'q', 11, 'x');
+SET htable_fdw.write_mode = 'through';
+SELECT outcome($$INSERT INTO c VALUES ('c', 'nope', 'q', 11, 'x')$$);
+RESET htable_fdw.write_mode;
 INSERT INTO c (k, f, q, v) SELECT 'series', 'cf', 'n', i::text FROM generate_series(1, 8) AS i;
 SELECT count(*), count(DISTINCT t), string_agg(v, ' ' ORDER BY t DESC) FROM c WHERE k = 'series';
 INSERT INTO c VALUES ('c', 'cf', 'q', 20, 'x'), ('c', 'cf', 'q', 30, 'thirty'), ('c', 'cf', 'q', 30, 'y') ON CONFLICT DO NOTHING;
@@ -71,10 +76,15 @@ CREATE FOREIGN TABLE one_family (k text OPTIONS (column ':key'), f text OPTIONS 
   SERVER shp_hbase OPTIONS (table_name 'regress_insert_shapes', shape 'cells', family 'cf');
 INSERT INTO one_family (k, q, v) VALUES ('one_family', 'q', 'v') RETURNING *;
 SELECT outcome('INSERT INTO one_family VALUES (''a'', ''other'', ''q'', ''v'')');
+-- in mode through, a statement that reads its table cannot skip conflicts
+SET htable_fdw.write_mode = 'through';
 SELECT outcome('INSERT INTO v SELECT k, t + 1, v, w FROM v ON CONFLICT DO NOTHING');
+RESET htable_fdw.write_mode;
 SELECT count(*) FROM v WHERE k = 'a';
 INSERT INTO v SELECT k, t + 10, v, w FROM v WHERE k = 'a' AND t > 1900;
 SELECT count(*) FROM v WHERE k = 'a';
+-- by default it can
+INSERT INTO v SELECT k, t + i, v, w FROM v, generate_series(0, 1) AS i WHERE k = 'b' ON CONFLICT DO NOTHING RETURNING *;
 \set ECHO none
 SET client_min_messages = error;
 DROP SCHEMA shp CASCADE;

@@ -137,7 +137,7 @@ SELECT * FROM at_once(:'me', 'dept = ''d1'' WHERE n = 3', 'SELECT t.n, t.dept, d
 SELECT * FROM at_once(:'me', 'dept = ''d4'' WHERE n = 1', 'SELECT t.n, t.dept, d.id FROM task AS t LEFT JOIN dept AS d ON d.id = t.dept ORDER BY t.n FOR UPDATE OF t');
 DROP EXTENSION dblink;
 
--- locks of foreign rows are refused, those of local rows are not
+-- foreign rows can be locked
 \t on
 \a
 SELECT outcome('SELECT * FROM dept FOR UPDATE');
@@ -146,6 +146,15 @@ SELECT outcome('SELECT * FROM task AS t JOIN dept AS d ON d.id = t.dept FOR UPDA
 SELECT outcome('SELECT * FROM task AS t JOIN dept AS d ON d.id = t.dept FOR SHARE OF d');
 SELECT outcome('SELECT * FROM task AS t JOIN dept AS d ON d.id = t.dept FOR UPDATE OF t');
 SELECT outcome('SELECT * FROM (SELECT * FROM dept) AS q FOR UPDATE');
+-- in mode through that is refused, but local rows still can
+SET htable_fdw.write_mode = 'through';
+SELECT outcome('SELECT * FROM dept FOR UPDATE');
+SELECT outcome('SELECT * FROM dept FOR KEY SHARE');
+SELECT outcome('SELECT * FROM task AS t JOIN dept AS d ON d.id = t.dept FOR UPDATE');
+SELECT outcome('SELECT * FROM task AS t JOIN dept AS d ON d.id = t.dept FOR SHARE OF d');
+SELECT outcome('SELECT * FROM task AS t JOIN dept AS d ON d.id = t.dept FOR UPDATE OF t');
+SELECT outcome('SELECT * FROM (SELECT * FROM dept) AS q FOR UPDATE');
+RESET htable_fdw.write_mode;
 \t off
 \a
 

@@ -4,7 +4,7 @@
 \getenv quorum HTABLE_QUORUM
 CREATE SCHEMA merging;
 SET search_path = merging, public;
-CREATE SERVER merge_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER merge_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER merge_hbase;
 SELECT htable_create_table('merge_hbase', 'regress_merge', '["cf"]');
 CREATE TABLE t (id int NOT NULL, n int, s text NOT NULL) PARTITION BY RANGE (id);

@@ -5,7 +5,7 @@
 \getenv quorum HTABLE_QUORUM
 CREATE SCHEMA migration;
 SET search_path = migration, public;
-CREATE SERVER migration_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER migration_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER migration_hbase;
 SELECT htable_create_table('migration_hbase', 'regress_migration_' || t, '"cf"') FROM unnest(ARRAY['t', 'p']) AS t;
 

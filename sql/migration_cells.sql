@@ -4,7 +4,7 @@
 \getenv quorum HTABLE_QUORUM
 CREATE SCHEMA migration_cells;
 SET search_path = migration_cells, public;
-CREATE SERVER migration_cells_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER migration_cells_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER migration_cells_hbase;
 SELECT htable_create_table('migration_cells_hbase', 'regress_migration_cells', '["cf", "b"]');
 CREATE FUNCTION options_of(regclass) RETURNS SETOF text LANGUAGE sql AS $$

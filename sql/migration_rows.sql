@@ -4,7 +4,7 @@
 \getenv quorum HTABLE_QUORUM
 CREATE SCHEMA migration_rows;
 SET search_path = migration_rows, public;
-CREATE SERVER migration_rows_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER migration_rows_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER migration_rows_hbase;
 SELECT htable_create_table('migration_rows_hbase', 'regress_migration_rows', '"cf"');
 

@@ -119,7 +119,7 @@ INSERT INTO doc (id, n) VALUES ('d3', 1) ON CONFLICT DO NOTHING;
 DELETE FROM history WHERE body = 'of one time' AND n = 1;
 DELETE FROM cell WHERE q IN ('body', 'raw') AND v >= 'dx' AND v < 'dy';
 SELECT id, body, n FROM doc WHERE id IN ('d1', 'd3', 'v') ORDER BY id;
--- a row that somebody has changed indeed
+-- a row that somebody has changed indeed; in mode through a function can play that part
 CREATE FUNCTION meanwhile(key text) RETURNS int LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO upsert VALUES (key, 'somebody else''s');
@@ -127,7 +127,9 @@ BEGIN
 END $$;
 CREATE FOREIGN TABLE upsert (id text OPTIONS (column ':key') COLLATE "C", body text) SERVER mob_hbase
   OPTIONS (table_name 'regress_mob', family 'cf', insert_mode 'upsert');
+SET htable_fdw.write_mode = 'through';
 SELECT outcome($$UPDATE doc SET body = body || '!', n = n + meanwhile(id) WHERE id = 'd2'$$);
+RESET htable_fdw.write_mode;
 SELECT id, body FROM doc WHERE id = 'd2';
 SELECT htable_drop_table('mob_hbase', 'regress_mob', disable => true);
 DROP SCHEMA mob CASCADE;

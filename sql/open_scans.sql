@@ -1,6 +1,6 @@
 --
--- Writes while a cursor or a loop is still reading the same HBase table: who might
--- be fed by its own rows is told.
+-- Writes while a cursor or a loop is still reading the same HBase table.  In mode
+-- through, who might be fed by its own rows is told.
 --
 \getenv quorum HTABLE_QUORUM
 \getenv srcdir PG_ABS_SRCDIR
@@ -18,6 +18,15 @@ CREATE FOREIGN TABLE same (k text OPTIONS (column ':key') COLLATE "C" NOT NULL, 
   SERVER open_hbase OPTIONS (table_name 'default:regress_open_scans', family 'cf', row_marker 'cf:_');
 INSERT INTO t SELECT 'd' || i, 'old' FROM generate_series(1, 9) AS i;
 
+-- by default a scan does not see later changes, so there is nothing to say
+BEGIN;
+DECLARE up CURSOR FOR SELECT k FROM t WHERE k < 'd6';
+FETCH 2 FROM up;
+INSERT INTO t VALUES ('d4a', 'between');
+FETCH ALL FROM up;
+ROLLBACK;
+
+SET htable_fdw.write_mode = 'through';
 -- a key that the scan may still come to: said once for each scan
 BEGIN;
 DECLARE up CURSOR FOR SELECT k FROM t WHERE k < 'x';
@@ -122,6 +131,7 @@ INSERT INTO salted SELECT 'c' || i, 'outside' FROM generate_series(1, 9) AS i;
 INSERT INTO salted SELECT 'f' || i, 'some ahead' FROM generate_series(1, 9) AS i;
 ROLLBACK;
 
+RESET htable_fdw.write_mode;
 SELECT htable_drop_table('open_hbase', 'regress_open_salted', disable => true);
 SELECT htable_drop_table('open_hbase', 'regress_open_scans', disable => true);
 DROP SCHEMA open_scans CASCADE;

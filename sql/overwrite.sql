@@ -1,6 +1,6 @@
 --
--- UPDATE t SET c = a value WHERE the row key is fixed: one call to HBase, which changes
--- the row if it is there, and whatever is there of it.
+-- UPDATE t SET c = a value WHERE the row key is fixed: in mode through one call to HBase,
+-- which changes the row if it is there, and whatever is there of it.
 --
 \getenv quorum HTABLE_QUORUM
 \getenv srcdir PG_ABS_SRCDIR
@@ -23,9 +23,8 @@ CREATE FOREIGN TABLE marked (k text OPTIONS (column ':key') COLLATE "C", s text,
   SERVER ovw_hbase OPTIONS (table_name 'regress_overwrite', family 'cf', row_marker 'cf:_');
 
 EXPLAIN (VERBOSE, COSTS OFF) UPDATE plain SET s = 'x' WHERE k = 'a';
-SET htable_fdw.write_mode = 'transaction';
+SET htable_fdw.write_mode = 'through';
 EXPLAIN (VERBOSE, COSTS OFF) UPDATE plain SET s = 'x' WHERE k = 'a';
-RESET htable_fdw.write_mode;
 
 -- calls, and what becomes of the rows: there; missing; without the column; with an empty one
 INSERT INTO marked VALUES ('a', 'one', 1, 'old'), ('h', 'one', 1, 'old'), ('null', NULL, 1, 'old'), ('empty', '', 1, 'old');
@@ -124,9 +123,9 @@ RESET htable_fdw.enable_overwrite;
 SET htable_fdw.as_of = '2001-01-01 00:00:00Z';
 SELECT outcome('UPDATE plain SET s = ''x'' WHERE k = ''a'''), outcome('UPDATE counted SET c = c + 1 WHERE k = ''a''');
 RESET htable_fdw.as_of;
+RESET htable_fdw.write_mode;
 
--- in a transaction: what it has changed before it sees, and does not read again
-SET htable_fdw.write_mode = 'transaction';
+-- in the default mode, a transaction: what it has changed before it sees, and does not read again
 BEGIN;
 UPDATE marked SET s = 'first' WHERE k = 'a';
 SELECT calls('UPDATE marked SET s = ''second'' WHERE k = ''a''') AS again;

@@ -240,7 +240,7 @@ SELECT outcome('SELECT count(id) FROM odd');
 ALTER FOREIGN TABLE odd OPTIONS (DROP full_scan, ADD as_of '1200');
 \set VERBOSITY terse
 SELECT count(s) FROM odd;
-ALTER FOREIGN TABLE odd OPTIONS (ADD past_reads 'error');
+ALTER FOREIGN TABLE odd OPTIONS (ADD past_reads 'warn');
 SELECT count(s) FROM odd;
 \set VERBOSITY default
 

@@ -223,9 +223,9 @@ SELECT * FROM raw_dml ORDER BY k, f, q;
 EXPLAIN (VERBOSE, COSTS OFF) INSERT INTO dml VALUES (4, 'b');
 EXPLAIN (VERBOSE, COSTS OFF) SELECT id, name FROM dml WHERE id = 1 AND name > 'a' AND at < now() ORDER BY id;
 
--- counters: HBase adds to a BIGINT or UNSIGNED_LONG that has a value, under the row's lock
+-- counters: in mode through HBase adds to a BIGINT or UNSIGNED_LONG that has a value, under the row's lock
 CREATE FOREIGN TABLE counter (id int OPTIONS (column ':key') NOT NULL, n int8 OPTIONS (column '0:\x80\x0F'), u int8 OPTIONS (column '0:\x80\x10', phoenix_type 'UNSIGNED_LONG'))
-  SERVER hb_phoenix OPTIONS (table_name 'regress_phoenix_rows', encoding 'phoenix', row_marker '0:\x00\x00\x00\x00');
+  SERVER hb_phoenix OPTIONS (table_name 'regress_phoenix_rows', encoding 'phoenix', row_marker '0:\x00\x00\x00\x00', write_mode 'through');
 INSERT INTO counter VALUES (11, -5, 5), (12, 9223372036854775806, 9223372036854775807), (13, NULL, NULL), (14, -9223372036854775808, 0);
 EXPLAIN (COSTS OFF) UPDATE counter SET n = n + 1 WHERE id = 11;
 UPDATE counter SET n = n + 7 WHERE id = 11 RETURNING id, n;

@@ -8,7 +8,7 @@ CREATE SCHEMA refused;
 SET search_path = refused, public;
 \set ECHO none
 \i :srcdir/sql/include/common.sql
-CREATE SERVER refused_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER refused_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER refused_hbase;
 SELECT htable_drop_table('refused_hbase', table_name, disable => true) FROM htable_list_tables('refused_hbase') WHERE table_name LIKE 'regress_refused%' \g /dev/null
 SELECT htable_create_table('refused_hbase', 'regress_refused', '"a"'), htable_create_table('refused_hbase', 'regress_refused_item', '"a"') \g /dev/null

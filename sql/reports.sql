@@ -9,7 +9,7 @@ SET search_path = reports, public;
 \set ECHO none
 \i :srcdir/sql/include/common.sql
 \set ECHO all
-CREATE SERVER reports_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER reports_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER reports_hbase;
 CREATE FOREIGN TABLE item (
   ord int OPTIONS (column ':key'), line int OPTIONS (column ':key'), n int NOT NULL, m int, u int, v int, w int, note text

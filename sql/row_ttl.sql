@@ -67,10 +67,9 @@ DELETE FROM session WHERE w = 'w3';
 SELECT id, v, w, n FROM written ORDER BY id;
 SELECT * FROM session ORDER BY id;
 
--- the same where changes wait for COMMIT
+-- cells of an earlier row are no conflict, and do not show in a locked row
 INSERT INTO written VALUES ('f anew', ago(300), 'old', 'w', 4);
 INSERT INTO written (id, at, w) VALUES ('f anew', ago(5), 'new');
-SET htable_fdw.write_mode = 'transaction';
 UPDATE session SET w = w || '!' WHERE v IS NULL AND n IS NULL AND id > 'f' RETURNING *;
 UPDATE session SET n = coalesce(n, 7) WHERE id = 'f anew' RETURNING *;
 BEGIN;
@@ -78,6 +77,18 @@ SELECT * FROM session WHERE id = 'f anew' FOR UPDATE;
 SELECT * FROM session WHERE w = 'new!' FOR UPDATE;
 COMMIT;
 DELETE FROM session WHERE v IS NULL AND id > 'f' RETURNING *;
+
+-- the same in mode through, whose statements write under conditions
+INSERT INTO written VALUES ('g anew', ago(300), 'old', 'w', 4), ('h ended', ago(120), 'v', 'w', 2), ('i fresh', ago(10), 'v', 'w', 1);
+INSERT INTO written (id, at, w) VALUES ('g anew', ago(5), 'new');
+SET htable_fdw.write_mode = 'through';
+UPDATE session SET v = 'changed' WHERE id = 'h ended';
+UPDATE session SET n = n + 1 WHERE id IN ('g anew', 'h ended', 'i fresh') RETURNING *;
+UPDATE session SET w = w || '!' WHERE v IS NULL AND n IS NULL AND id > 'g' RETURNING *;
+SELECT outcome($$INSERT INTO session VALUES ('i fresh', 'x')$$);
+INSERT INTO session VALUES ('h ended', 'inserted') ON CONFLICT DO NOTHING;
+SELECT id, v, w, n FROM written WHERE id > 'g' ORDER BY id;
+DELETE FROM session WHERE v IS NULL AND id > 'g' RETURNING *;
 RESET htable_fdw.write_mode;
 
 CREATE FOREIGN TABLE wrong (id text OPTIONS (column ':key'), v text) SERVER ttl_hbase OPTIONS (family 'cf', row_ttl '1h');

@@ -146,12 +146,14 @@ SELECT * FROM estimates(ARRAY['', 'WHERE id < ''r0400''', 'WHERE id LIKE ''r01%'
 ANALYZE many;
 SELECT * FROM estimates(ARRAY['', 'WHERE id < ''r0400''', 'WHERE id LIKE ''r01%''', 'WHERE id >= ''r1900''', 'WHERE id BETWEEN ''r0720'' AND ''r1080''']);
 
--- counters, in one bucket and all of one region
+-- Increments of mode through, in one bucket and all of one region
 CREATE FOREIGN TABLE counter (id int OPTIONS (column ':key', encoding 'ordered'), c bigint OPTIONS (encoding 'binary'))
   SERVER salted_hbase OPTIONS (table_name 'regress_salted_one', family 'cf', salt_buckets '256');
 INSERT INTO counter SELECT i, 10 * i FROM generate_series(1, 40) AS i;
+SET htable_fdw.write_mode = 'through';
 EXPLAIN (COSTS OFF) UPDATE counter SET c = c + 1 WHERE id IN (3, 1, 2, 99);
 UPDATE counter SET c = c + 1 WHERE id IN (3, 1, 2, 99) RETURNING *;
+RESET htable_fdw.write_mode;
 SELECT * FROM counter WHERE id < 5 ORDER BY id DESC;
 SELECT array_agg(id) FROM (SELECT id FROM counter ORDER BY id) AS t;
 

@@ -54,7 +54,12 @@ SELECT count(*), (SELECT count(*) FILTER (WHERE umur = 42) FROM person) AS the_s
 BEGIN;
 SET LOCAL htable_fdw.as_of = '2024-06-01 00:00+00';
 SELECT id, umur, at FROM person WHERE id < 'p000030';
-COMMIT;
+ROLLBACK;
+BEGIN;
+ALTER FOREIGN TABLE person OPTIONS (ADD past_reads 'warn');
+SET LOCAL htable_fdw.as_of = '2024-06-01 00:00+00';
+SELECT id, umur, at FROM person WHERE id < 'p000030';
+ROLLBACK;
 
 -- workers, cursors and partitions
 BEGIN ISOLATION LEVEL SERIALIZABLE;
@@ -80,10 +85,11 @@ ROLLBACK;
 ANALYZE person;
 SELECT reltuples FROM pg_class WHERE oid = 'person'::regclass;
 SELECT * FROM htable_check_table('person', NULL);
-IMPORT FOREIGN SCHEMA monday FROM SERVER snapshot_example INTO snapshot OPTIONS (types 'guess');
+-- Packagers run this test in any locale, on which an import's collation and its notice would depend.
+IMPORT FOREIGN SCHEMA monday FROM SERVER snapshot_example INTO snapshot OPTIONS (types 'guess', collation 'default');
 SELECT * FROM people LIMIT 1;
 DROP FOREIGN TABLE people;
-IMPORT FOREIGN SCHEMA monday FROM SERVER snapshot_example INTO snapshot OPTIONS (columns 'maps');
+IMPORT FOREIGN SCHEMA monday FROM SERVER snapshot_example INTO snapshot OPTIONS (columns 'maps', collation 'default');
 SELECT * FROM people LIMIT 1;
 ALTER FOREIGN TABLE people OPTIONS (key_prefix 'p0012');
 ANALYZE people;
@@ -157,7 +163,7 @@ PREPARE declare AS SELECT failure(query) FROM unnest(ARRAY[
   $$ALTER SERVER snapshot_example OPTIONS (SET storage 'file:///')$$,
   $$ALTER FOREIGN TABLE people OPTIONS (DROP key_prefix)$$,
   $$CREATE FOREIGN TABLE mine () SERVER snapshot_fixtures OPTIONS (snapshot 'kinds')$$,
-  $$IMPORT FOREIGN SCHEMA kinds FROM SERVER snapshot_fixtures INTO snapshot$$]) AS query;
+  $$IMPORT FOREIGN SCHEMA kinds FROM SERVER snapshot_fixtures INTO snapshot OPTIONS (collation 'default')$$]) AS query;
 SET ROLE regress_snapshot_reader;
 SELECT count(*) FROM person;
 EXECUTE declare;

@@ -18,7 +18,7 @@ RETURNS TABLE (query text, same boolean, kept bigint, few_reads boolean) LANGUAG
     format('SELECT x, ARRAY(%s) FROM o', replace(q, '@', near)) AS l, plan_of(f, ', ANALYZE') AS p
 $$;
 \set ECHO all
-CREATE SERVER subselects_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER subselects_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR PUBLIC SERVER subselects_hbase;
 CREATE FOREIGN TABLE f (
   a int OPTIONS (column ':key'), b int OPTIONS (column ':key'), n int, price numeric, day date,
@@ -76,12 +76,15 @@ SELECT * FROM run('f', 'l', 'SELECT sum(a) FROM @ WHERE n = x');
 RESET htable_fdw.enable_keep_rows;
 
 -- changes that wait are seen, and a statement does not see its own
+-- (SERIALIZABLE writes a table without snapshots only if its option says so)
+ALTER FOREIGN TABLE f OPTIONS (ADD mvcc 'off');
 BEGIN ISOLATION LEVEL SERIALIZABLE;
 SELECT outcome(format(s, t)) FROM unnest('{f,l}'::text[]) AS t, unnest(ARRAY['UPDATE %s SET n = 7 WHERE a = 5', 'DELETE FROM %s WHERE a = 6',
   'INSERT INTO %s VALUES (500, 1, 9)', 'UPDATE %s AS u SET n = (SELECT count(*) / 2 FROM %1$s WHERE n = u.n) WHERE a < 3']) AS s;
 SELECT query, same, kept FROM run('f', 'l', 'SELECT a FROM @ WHERE n = x ORDER BY a, b', 'SELECT sum(a) FROM @ WHERE b = x',
   'SELECT a FROM @ WHERE n = x AND a < 2 ORDER BY a, b FOR UPDATE');
 ROLLBACK;
+ALTER FOREIGN TABLE f OPTIONS (DROP mvcc);
 
 -- asynchronous scans, other shapes, maps, workers
 SELECT * FROM run('f', 'l', 'SELECT sum(a) FROM (TABLE @ UNION ALL TABLE @) AS u WHERE n = x');

@@ -76,7 +76,10 @@ BEGIN
   RETURN NEXT;
 END $$;
 SELECT c.oid::regclass AS name, t.* FROM pg_class AS c, tried(c.oid) AS t
-  WHERE relnamespace = 'updatable'::regnamespace AND relkind = 'f' ORDER BY relname COLLATE "C";
+  WHERE relnamespace = 'updatable'::regnamespace AND relkind = 'f' AND relname !~ '^server' ORDER BY relname COLLATE "C";
+-- in a transaction of their own, which may change an HBase table through only one server
+SELECT c.oid::regclass AS name, t.* FROM pg_class AS c, tried(c.oid) AS t
+  WHERE relnamespace = 'updatable'::regnamespace AND relkind = 'f' AND relname ~ '^server' ORDER BY relname COLLATE "C";
 SELECT table_name, is_insertable_into FROM information_schema.tables WHERE table_schema = 'updatable' AND table_name IN ('rows', 'keys', 'cells', 'cells_no_value') ORDER BY table_name COLLATE "C";
 
 -- the reason is an error of the statement, before anything is read
@@ -95,9 +98,12 @@ CREATE TABLE parted (k text COLLATE "C", v text) PARTITION BY LIST (k);
 ALTER TABLE parted ATTACH PARTITION rows_closed DEFAULT;
 SELECT pg_relation_is_updatable('parted', false);
 SELECT split_part(outcome('INSERT INTO parted VALUES (''a'', ''x'')'), ':', 1) AS "INSERT";
--- columns go by their table: keys too, although only their row can be replaced
+-- columns go by their table: keys too, although mode through cannot change them
 SELECT column_name, is_updatable, is_nullable FROM information_schema.columns WHERE table_schema = 'updatable' AND table_name = 'rows' ORDER BY ordinal_position;
 INSERT INTO rows VALUES ('a', 'x');
+SET htable_fdw.write_mode = 'through';
+SELECT split_part(outcome('UPDATE rows SET k = v'), ':', 1) AS "UPDATE";
+RESET htable_fdw.write_mode;
 SELECT split_part(outcome('UPDATE rows SET k = v'), ':', 1) AS "UPDATE";
 -- a declaration that makes no sense is told of by who uses the table, not by who asks for all tables
 CREATE FOREIGN TABLE wrong (k text OPTIONS (column ':key'), k2 text OPTIONS (column ':key'), v text) SERVER upd_hbase OPTIONS (family 'cf');

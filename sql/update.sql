@@ -71,15 +71,20 @@ UPDATE t SET n = t.n + o.n FROM t AS o WHERE o.k = 'hidden' AND t.k IN ('a', 'b'
 UPDATE t SET s = 'most' WHERE n = (SELECT max(n) FROM t) RETURNING k;
 WITH changed AS (UPDATE t SET n = 100 WHERE k = 'a' RETURNING k, n) SELECT changed.n, t.n FROM changed JOIN t USING (k);
 
--- rows that nobody reads again are sent as they come, others when the statement ends
+-- in mode through, rows that nobody reads again are sent as they come, others when the statement ends
+SET htable_fdw.write_mode = 'through';
 SELECT shown('UPDATE t SET s = ''x'' WHERE n > 3', 'Write Mode');
 SELECT shown('UPDATE t SET s = ''x'' FROM t AS o WHERE o.k = t.k', 'Write Mode');
+RESET htable_fdw.write_mode;
 SELECT shown('UPDATE t SET s = ''x'' WHERE k >= ''a''', 'Compared Columns');
 SELECT shown('UPDATE t SET s = n::text WHERE s > ''a''', 'Compared Columns');
 SELECT shown('UPDATE t SET s = ''x'' WHERE m->>''p'' = ''1''', 'Compared Columns');
 SELECT shown('UPDATE t SET s = ''x'' WHERE k = ''a'' RETURNING n', 'Compared Columns');
 EXPLAIN (VERBOSE, COSTS OFF) UPDATE t SET s = upper(s) WHERE k = 'a';
+-- only in mode through does the statement send them
+SET htable_fdw.write_mode = 'through';
 SELECT fact('UPDATE t SET s = ''counted'' WHERE k IN (''a'', ''b'')', 'HBase Mutations');
+RESET htable_fdw.write_mode;
 
 -- the time and the life of what is written
 UPDATE stamped SET s = 'then', ts = '2101-02-03 04:05:06+00' WHERE k = 'b';
@@ -94,12 +99,19 @@ SELECT outcome('UPDATE stamped SET ts = now()');
 UPDATE stamped SET s = 'now' WHERE k = 'a' RETURNING s, ts BETWEEN now() - interval '1 minute' AND clock_timestamp() AS just_now;
 UPDATE stamped SET s = 'later' WHERE k = 'b' RETURNING s, ts;
 SELECT s, ts FROM stamped WHERE k = 'b';
+-- in mode through, a statement that writes at its end does not know that time
+SET htable_fdw.write_mode = 'through';
 SELECT outcome('UPDATE stamped SET s = ''x'' FROM t WHERE t.k = stamped.k RETURNING ts');
+RESET htable_fdw.write_mode;
 SELECT outcome('UPDATE stamped SET ttl = ''1 day''');
 
--- a row that somebody changes after it was read: what was read of it must be as it was
+-- a row that the statement's own function changes after it was read is refused, as in a local table
 INSERT INTO t VALUES ('r1', 's1', 1), ('r2', '', 2), ('r3', NULL, 3);
 CREATE FUNCTION meddle(query text) RETURNS text LANGUAGE plpgsql AS $$ BEGIN EXECUTE query; RETURN 'meddled'; END $$;
+SELECT outcome($$UPDATE t SET s = meddle('UPDATE t SET n = 6 WHERE k = ''r1''') WHERE k = 'r1'$$);
+SELECT * FROM t WHERE k = 'r1';
+-- in mode through that is like anybody's change: what was read of the row must be as it was
+SET htable_fdw.write_mode = 'through';
 SELECT outcome($$UPDATE t SET n = n + length(meddle('UPDATE t SET n = 7 WHERE k = ''r1''')) WHERE k = 'r1'$$);
 SELECT outcome($$UPDATE t SET s = meddle('UPDATE t SET n = 8 WHERE k = ''r1''') WHERE k = 'r1'$$);
 SELECT outcome($$UPDATE t SET s = meddle('UPDATE t SET n = 9 WHERE k = ''r1''') WHERE n = 8 AND k > 'r'$$);
@@ -116,6 +128,7 @@ SELECT count(*) FROM t WHERE k = 'r1';
 SELECT outcome($$UPDATE t SET n = n + length(meddle(CASE k WHEN 'r3' THEN 'UPDATE t SET n = 77 WHERE k = ''r3''' ELSE 'SELECT' END))
   WHERE k IN ('r2', 'r3')$$);
 SELECT k, n FROM t WHERE k IN ('r2', 'r3');
+RESET htable_fdw.write_mode;
 DELETE FROM t WHERE k IN ('r2', 'r3');
 
 -- keys in other forms are rows of their own; values are compared as they are stored
@@ -126,10 +139,15 @@ SELECT * FROM keys;
 UPDATE keys SET n = n + 1 WHERE n = 8;
 SELECT * FROM keys WHERE k = 8;
 
--- a key stays: HBase has no way to give a row another one
+-- in mode through a key stays: HBase has no way to give a row another one
+SET htable_fdw.write_mode = 'through';
 SELECT outcome('UPDATE keys SET k = 9 WHERE k = 8');
 UPDATE keys SET k = 7, v = 'same' WHERE k = 7;
 SELECT * FROM keys WHERE k = 7;
+RESET htable_fdw.write_mode;
+-- by default the row moves
+UPDATE keys SET k = 9 WHERE k = 8;
+SELECT * FROM keys WHERE k IN (8, 9);
 
 -- what core leaves to us: constraints, generated columns, views, partitions
 CREATE FOREIGN TABLE forms (
@@ -162,6 +180,9 @@ INSERT INTO parts VALUES (1, 'one'), (2, 'two'), (11, 'eleven');
 WITH u AS (UPDATE parts SET a = a || '.' RETURNING tableoid::regclass, *) SELECT * FROM u ORDER BY k;
 SELECT outcome('UPDATE parts SET k = k + 10 WHERE k = 1');
 SELECT outcome('UPDATE parts SET k = k + 1 WHERE k = 1');
+SET htable_fdw.write_mode = 'through';
+SELECT outcome('UPDATE parts SET k = k + 1 WHERE k = 1');
+RESET htable_fdw.write_mode;
 SELECT outcome('UPDATE low SET k = 12 WHERE k = 1');
 UPDATE parts SET k = 5, a = 'moved in' WHERE k = 11;
 SELECT outcome('UPDATE parts SET k = 21 - k WHERE a <> ''nothing''');
@@ -202,13 +223,15 @@ INSERT INTO stamped (k, s, ts) VALUES ('near', 'soon', date_trunc('milliseconds'
 UPDATE t SET s = 'both', n = 7 WHERE k = 'near';
 SELECT count(*), count(DISTINCT ts) FROM (SELECT q, max(ts) AS ts FROM cells WHERE k = 'near' GROUP BY q) AS newest;
 
--- a store of rows that does not fit into work_mem
+-- mode through: a store of rows that does not fit into work_mem
 INSERT INTO t SELECT 'many' || i, repeat('x', 100), i FROM generate_series(1, 3000) AS i;
+SET htable_fdw.write_mode = 'through';
 SET work_mem = '64kB';
 UPDATE t SET s = 'y' || s FROM generate_series(1, 3000) AS i WHERE k = 'many' || i AND n = i;
 \echo :ROW_COUNT rows
 SELECT count(*), count(DISTINCT n) FROM t WHERE s LIKE 'yx%' AND length(s) = 101;
 RESET work_mem;
+RESET htable_fdw.write_mode;
 \set ECHO none
 SET client_min_messages = error;
 DROP SCHEMA upd CASCADE;

@@ -44,6 +44,11 @@ INSERT INTO u (k, name) SELECT 'many' || i % 300, 'v' || i FROM generate_series(
 SELECT count(*), min(substr(name, 2)::int), max(substr(name, 2)::int) FROM u WHERE k LIKE 'many%';
 INSERT INTO u (k, name, n) SELECT 'many' || i % 300, CASE WHEN i % 2 = 0 THEN 'w' || i END, i FROM generate_series(1, 3000) AS i;
 SELECT count(*), count(name), min(n), max(n) FROM u WHERE k LIKE 'many%';
+-- ... also in mode through, which sends them in several batches
+SET htable_fdw.write_mode = 'through';
+INSERT INTO u (k, name, n) SELECT 'many' || i % 300, CASE WHEN i % 2 = 1 THEN 'x' || i END, i FROM generate_series(3001, 6000) AS i;
+RESET htable_fdw.write_mode;
+SELECT count(*), count(name), min(n), max(n), min(name) FROM u WHERE k LIKE 'many%';
 
 -- RETURNING shows what is written, and refuses what it cannot know
 INSERT INTO u (k, name) VALUES ('r', 'x') RETURNING k, name;

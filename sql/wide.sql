@@ -1,6 +1,6 @@
 --
--- Rows with very many cells: what is written of one goes together, and what a
--- statement has read of it is compared to the last cell.
+-- Rows with very many cells in mode through: what is written of one goes together,
+-- and what a statement has read of it is compared to the last cell.
 --
 \getenv quorum HTABLE_QUORUM
 \getenv srcdir PG_ABS_SRCDIR
@@ -8,7 +8,7 @@ CREATE SCHEMA wide;
 SET search_path = wide, public;
 \set ECHO none
 \i :srcdir/sql/include/common.sql
-CREATE SERVER wide_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
+CREATE SERVER wide_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'through');
 CREATE USER MAPPING FOR CURRENT_USER SERVER wide_hbase;
 SELECT htable_drop_table('wide_hbase', table_name, disable => true) FROM htable_list_tables('wide_hbase') WHERE table_name = 'regress_wide' \g /dev/null
 SELECT htable_create_table('wide_hbase', 'regress_wide', '{"cf": {"VERSIONS": 5000}, "m": {"VERSIONS": 5}}') \g /dev/null

@@ -23,16 +23,23 @@ SELECT t || ': ' || outcome(format(s, t))
   FROM unnest(ARRAY['missing', 'no_family', 'disabled']) AS t,
        unnest(ARRAY['INSERT INTO %s VALUES (''n'', ''x'')', 'INSERT INTO %s VALUES (''n'', ''x'') ON CONFLICT DO NOTHING',
                     'UPDATE %s SET v = ''x'' WHERE k = ''a''', 'DELETE FROM %s WHERE k = ''a''']) AS s;
--- ... when nothing is looked up before it is sent
+-- ... when nothing is looked up before it is sent: by COMMIT, or in mode through by the statement
 ALTER FOREIGN TABLE missing OPTIONS (ADD insert_mode 'upsert');
 ALTER FOREIGN TABLE no_family OPTIONS (ADD insert_mode 'upsert');
 ALTER FOREIGN TABLE disabled OPTIONS (ADD insert_mode 'upsert');
+INSERT INTO missing SELECT 'n' || i, 'x' FROM generate_series(1, 3000) AS i;
+INSERT INTO no_family SELECT 'n' || i, 'x' FROM generate_series(1, 3000) AS i;
+INSERT INTO disabled SELECT 'n' || i, 'x' FROM generate_series(1, 3000) AS i;
+SET htable_fdw.write_mode = 'through';
 SELECT t || ': ' || outcome(format('INSERT INTO %s SELECT ''n'' || i, ''x'' FROM generate_series(1, 3000) AS i', t))
   FROM unnest(ARRAY['missing', 'no_family', 'disabled']) AS t;
+RESET htable_fdw.write_mode;
 SELECT * FROM good;
 
--- what core refuses
+-- what mode through refuses, and what core does
+SET htable_fdw.write_mode = 'through';
 SELECT outcome('INSERT INTO good VALUES (''a'', ''y'') ON CONFLICT (k) DO UPDATE SET v = ''y''');
+RESET htable_fdw.write_mode;
 SELECT outcome('MERGE INTO good USING (VALUES (''a'')) AS s (k) ON good.k = s.k WHEN MATCHED THEN DELETE');
 
 -- a READ ONLY transaction writes nothing, not by a temporary foreign table either
@@ -42,8 +49,23 @@ SELECT outcome(s) FROM unnest(ARRAY[$$INSERT INTO good VALUES ('ro', 'x')$$, $$I
 EXPLAIN (COSTS OFF) DELETE FROM brief WHERE k = 'a';
 COMMIT;
 
--- a transaction that has written cannot be prepared; what it has written stays
+-- a transaction that has changed rows cannot be prepared, even if it has gone back to a savepoint; one that has not can
+BEGIN;
+INSERT INTO good VALUES ('prepared', 'x');
+PREPARE TRANSACTION 'regress_writeerrors';
+BEGIN;
+SAVEPOINT s;
+DELETE FROM good WHERE k = 'a';
+ROLLBACK TO s;
+PREPARE TRANSACTION 'regress_writeerrors';
+BEGIN;
+DELETE FROM good WHERE k = 'nobody';
+PREPARE TRANSACTION 'regress_writeerrors';
+COMMIT PREPARED 'regress_writeerrors';
+SELECT * FROM good;
+-- the same in mode through, where what it has written stays
 -- ROLLBACK warns of that, before the error or after it
+SET htable_fdw.write_mode = 'through';
 SET client_min_messages = error;
 BEGIN;
 INSERT INTO good VALUES ('prepared', 'x');
@@ -61,6 +83,7 @@ SELECT * FROM good;
 DELETE FROM good WHERE k = 'nobody';
 PREPARE TRANSACTION 'regress_writeerrors';
 ROLLBACK PREPARED 'regress_writeerrors';
+RESET htable_fdw.write_mode;
 SELECT count(*) FROM htable_get_connections() WHERE in_use;
 \set ECHO none
 SET client_min_messages = error;

@@ -50,7 +50,9 @@ SELECT DISTINCT q FROM c WHERE k = 'a' AND t = 4133980800000 ORDER BY q;
 SELECT outcome($$UPDATE t SET v = 'x', at = '2001-01-01' WHERE k = 'a'$$);
 SELECT outcome($$UPDATE t SET k = k, at = '2102-01-01' WHERE k = 'a'$$);
 SELECT outcome($$UPDATE t SET k = k, ttl = '1 day' WHERE k = 'a'$$);
+-- another key is meant, too
 SELECT outcome($$UPDATE t SET k = 'c', v = 'x' WHERE k = 'a'$$);
+SELECT k, v FROM t WHERE k IN ('a', 'c');
 -- a trigger that sets what was there
 CREATE FUNCTION as_before() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.at := OLD.at; NEW.m := OLD.m; RETURN NEW; END $$;
 CREATE TRIGGER as_before BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION as_before();
