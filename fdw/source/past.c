@@ -97,7 +97,9 @@ report(const HtableMapping *mapping, const char *limits)
 			 errmsg("HBase table \"%s\" may no longer have the cells of that time",
 					htable_host_text(mapping->table_name)),
 			 errdetail_internal("%s", limits),
-			 errhint("To accept possibly incomplete results, set the option \"past_reads\" to \"allow\".")));
+			 errhint("Exact results need column families with unlimited VERSIONS, KEEP_DELETED_CELLS and no TTL, and "
+					 "an HBase user who may see that. To accept possibly incomplete results, set the option "
+					 "\"past_reads\" to \"allow\".")));
 }
 
 /*

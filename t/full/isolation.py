@@ -83,7 +83,7 @@ def make_database(admin: Session) -> Session:
     session.ask(
         f"""CREATE SCHEMA htable; CREATE EXTENSION htable_fdw SCHEMA htable;
             CREATE SERVER reg_hbase FOREIGN DATA WRAPPER htable_fdw
-                OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', write_mode 'transaction');
+                OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', mvcc 'off');
             CREATE USER MAPPING FOR PUBLIC SERVER reg_hbase;
             CREATE SERVER moved_hbase FOREIGN DATA WRAPPER htable_fdw
                 OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', move_layout 'packed', mvcc 'on');

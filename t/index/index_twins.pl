@@ -13,7 +13,7 @@ use lib "$FindBin::RealBin/../lib";
 use HTableDeclarations qw(create_foreign create_twin pack_cells store_randomly);
 use HTableOldSnapshot;
 use HTableTest qw(how_many);
-use HTableUtils qw(chance outcome pick plan_of);
+use HTableUtils qw(chance outcome pick plan_of state_of);
 use List::Util qw(shuffle);
 use Test::More;
 
@@ -116,10 +116,13 @@ sub only_foreign
 sub attempt_to_bypass_indexes
 {
 	my $mode = pick(qw(through transaction));
-	$seen{bypass}++;
 	$foreign->do("SAVEPOINT bypass; SET LOCAL htable_fdw.write_mode = $mode");
 	my $write = write_of_second_table();
-	only_foreign(chance(0.5) ? ($write, 'SQLSTATE 0A000') :
+	# Whatever the indexes are, the second server is refused while the first has uncommitted changes.
+	my $has_changes = state_of($foreign, 'SAVEPOINT probe; SELECT FROM second LIMIT 0') eq '55006';
+	$foreign->do('ROLLBACK TO probe');
+	$seen{bypass}++ if !$has_changes;
+	only_foreign(chance(0.5) ? ($write, $has_changes ? 'SQLSTATE 55006' : 'SQLSTATE 0A000') :
 		("$drop; $redeclaration; $write; SELECT 1", 1));
 	return $foreign->do('ROLLBACK TO bypass; RELEASE bypass');
 }

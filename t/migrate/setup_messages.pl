@@ -42,9 +42,7 @@ like(said(server(qq{"$_" '1'})), qr/HINT: .*option "quorum"/, "the option $_")
 like(said(server(q{"zookeeper.znode.parent" '/h'})), qr/HINT: .*"znode_parent"/, 'the znode');
 is(said("ALTER SERVER hbase OPTIONS (SET quorum '$quorum, $quorum ')", table($key), 'TABLE t'), '',
 	'a quorum may have spaces');
-like(said(server("quorum '$quorum'")), qr/ROLLBACK will not undo.*write_mode 'transaction'/s, 'the default write mode');
-unlike(said(server("quorum '$quorum', $_")), qr/ROLLBACK|ERROR/, "... not with $_")
-	for "write_mode 'through'", "updatable 'off'";
+unlike(said(server("quorum '$quorum'")), qr/ROLLBACK|ERROR|WARNING/, 'the default write mode needs no warning');
 is(scalar(() = said(server("quorum '$quorum'")) =~ /session_preload_libraries/),
 	$t->{guard}->selectrow_array("SELECT (count(*) = 0)::int FROM pg_settings"
 		. " WHERE name ~ 'preload_libraries' AND setting ~ 'htable_fdw'"), 'preloading, if it is missing');

@@ -186,10 +186,10 @@ is($pg->value("SELECT htable_mirror('items', 'second')") . ' ' . $pg->set_aside(
 	'a first copy sets a bad row aside');
 $pg->run('DROP TABLE second', "DELETE FROM raw WHERE k = 'items:5'");
 declare('wrong', 'text', 'v date');
-like($pg->refusal("INSERT INTO raw VALUES ('wrong:a', 'x'), ('wrong:b', 'y'); SELECT htable_mirror('wrong', 'second')"),
-	qr/^22007/, '... but fails if no row is good');
-like($pg->refusal("INSERT INTO raw VALUES ('numbers:09', 'x'); SELECT htable_mirror('numbers', 'second')"),
-	qr/^23505/, '... or two keys have one value');
+$pg->run("INSERT INTO raw VALUES ('wrong:a', 'x'), ('wrong:b', 'y')");
+like($pg->refusal("SELECT htable_mirror('wrong', 'second')"), qr/^22007/, '... but fails if no row is good');
+$pg->run("INSERT INTO raw VALUES ('numbers:09', 'x')");
+like($pg->refusal("SELECT htable_mirror('numbers', 'second')"), qr/^23505/, '... or two keys have one value');
 ok(eventually(sub {
 	$pg->value("SELECT count(*) FROM htable_mirror_failures WHERE local_table <> 'items_here'::regclass") == 0;
 }),

@@ -275,6 +275,7 @@ is(state_of($pg->session, q{SET ROLE reader; INSERT INTO debit VALUES ('p1'), ('
 $pg->run('GRANT EXECUTE ON FUNCTION htable_fdw_version TO PUBLIC');
 ok($pg->shell('PGOPTIONS= pg_dump -U backup app >/dev/null'), 'a backup role can run pg_dump');
 $pg->run('CREATE PUBLICATION everything FOR ALL TABLES', q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
+$pg->run(q{ALTER FOREIGN TABLE debit OPTIONS (mvcc 'off')});
 my @sessions = map { $pg->session } 1, 2;
 for my $number (1 .. 20)
 {

@@ -119,13 +119,12 @@ check('a caller gains nothing by naming such a function', 'present', $past,
 like($warnings, qr/before the library was loaded/, 'a value of unknown origin is ignored with a warning');
 check('a cached plan follows the role that runs it', 'past present', $as_owner, $past, 'SELECT definer_reads()',
 	"SET SESSION AUTHORIZATION $caller", 'SELECT definer_reads()');
-check('a view shows the past only if the caller may read all its tables', 'present present past', $past,
+check('a view shows the past if the caller may read all its tables, or else fails', '0A000 0A000 past', $past,
 	map { "SELECT v FROM of_$_" } qw(hidden secret open));
-like($warnings, qr/ignored for foreign table "hidden"/, '... and warns otherwise');
 check('a policy reads the present, beside a join that reads the past', 'present past', $past,
 	'SELECT p.v, o.v FROM policed p, open o');
-check('a rule reads the present', 'present', $past, 'INSERT INTO ruled VALUES (1)', $seen);
-check("so does a definer's refresh", 'present', $past, as_definer('REFRESH MATERIALIZED VIEW stored'),
+check("another role's rule fails, too", '0A000', $past, 'INSERT INTO ruled VALUES (1)', $seen);
+check("a definer's refresh reads the present", 'present', $past, as_definer('REFRESH MATERIALIZED VIEW stored'),
 	'SELECT v FROM stored');
 like($warnings, qr/ignored for foreign table "hidden"/, '... with a warning');
 check("the owner's refresh takes the setting", 'past', $as_owner, $past, 'REFRESH MATERIALIZED VIEW stored',
@@ -133,7 +132,7 @@ check("the owner's refresh takes the setting", 'past', $as_owner, $past, 'REFRES
 is($warnings, '', '... without one');
 check("a definer's cursor ignores the role that fetches", 'present', 'BEGIN',
 	as_definer('DECLARE c CURSOR FOR SELECT v FROM hidden'), $past, 'FETCH c');
-check('parallel workers follow the same rules', 'present past present present past', $workers, $past,
+check('parallel workers follow the same rules', 'present past 0A000 present past', $workers, $past,
 	'SELECT definer_reads()', 'SELECT reads_past()', map { "SELECT v FROM $_" } qw(of_hidden policed open));
 is(as_caller(1, $workers,
 	as_definer("$past; CREATE TABLE copied AS SELECT v FROM hidden; INSERT INTO seen TABLE copied"),

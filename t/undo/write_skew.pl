@@ -286,21 +286,27 @@ subtest 'a row whose index value cannot be computed can be deleted after an upda
 		'commits', 'as at other isolation levels');
 };
 
-subtest 'the first write to a table without mvcc gets a notice' => sub {
+subtest 'a write to a table without mvcc is refused, unless its options accept that' => sub {
 	my $db = $t->connect;
-	my $notices = sub {
-		my ($start) = @_;
-		my $said = messages_of($db, "$start; DELETE FROM second WHERE g = 9; DELETE FROM salted WHERE g = 9; ROLLBACK");
-		return join ' ', $said =~ /NOTICE: .* SERIALIZABLE is not enforced on foreign table "(\w+)"/g;
+	my $name = $t->table('direct');
+	$t->htool("create\t$name\td");
+	$t->make_server($db, 'plain', mvcc => 'on');
+	$db->do("CREATE FOREIGN TABLE direct (id text OPTIONS (column ':key'), n text) SERVER plain"
+		. " OPTIONS (table_name '$name', family 'd')");
+	my $state = sub {
+		my $found = state_of($db, join '; ', @_);
+		$db->do('ROLLBACK');
+		return $found;
 	};
-	is($notices->('BEGIN ISOLATION LEVEL REPEATABLE READ'), '', 'not in REPEATABLE READ');
-	is($notices->($begin), 'second', 'in SERIALIZABLE');
-	is($notices->($begin), '', 'only once');
-	$db->do("CREATE FOREIGN TABLE direct (id text OPTIONS (column ':key'), n text) SERVER hbase"
-		. " OPTIONS (table_name '@{[ $t->table('direct') ]}', family 'd');"
-		. " SELECT htable_create_table('hbase', '@{[ $t->table('direct') ]}', '[\"d\"]')");
-	unlike(messages_of($db, "$begin; INSERT INTO direct VALUES ('a', 'b'); COMMIT"), qr/SERIALIZABLE|ERROR/,
-		'not in mode "through"');
+	my $insert = q{INSERT INTO direct VALUES ('a', 'b')};
+	is($state->($begin, $_), '0A000', "refused: $_") for $insert, q{UPDATE direct SET n = 'c'}, 'DELETE FROM direct';
+	is($state->($begin, $_), '', "allowed: $_") for 'TABLE direct', "EXPLAIN $insert",
+		"ALTER SERVER plain OPTIONS (SET mvcc 'off'); $insert",
+		"ALTER FOREIGN TABLE direct OPTIONS (mvcc 'off'); $insert",
+		'SET LOCAL htable_fdw.write_mode = through; DELETE FROM direct',
+		"CREATE TABLE loaded (id int PRIMARY KEY); INSERT INTO loaded VALUES (1);"
+			. " SELECT htable_move('loaded', 'plain', '@{[ $t->table('loaded') ]}')";
+	is($state->('BEGIN ISOLATION LEVEL REPEATABLE READ', $insert), '', 'and so is REPEATABLE READ');
 };
 
 subtest 'a COMMIT that is still sending its rows counts as committed' => sub {

@@ -12,7 +12,6 @@ LONGEST_RESULT = 110
 WAITING = " <waiting ...>"
 COMPLETED = "<... completed>"
 NOTICE = re.compile(r"(?m)^(\w+): (NOTICE: .*)\n")
-NOT_ENFORCED = re.compile(r"\w+: NOTICE: +isolation level SERIALIZABLE is not enforced .*\nDETAIL: .*\nHINT: .*\n")
 
 # After one of these errors the rest of a permutation is not compared.  A refused step aborts its
 # transaction, and the timers of the sessions decide which of them a deadlock ends.
@@ -72,7 +71,7 @@ def _permutation(text: str, sql: dict[str, str]) -> Permutation:
 
 def read(output: str, sql: dict[str, str]) -> dict[str, Permutation]:
     """Parses isolationtester's output into permutations, keyed by their lists of steps."""
-    parts = re.split(r"(?m)^starting permutation: (.*)\n", NOT_ENFORCED.sub("", output))[1:]
+    parts = re.split(r"(?m)^starting permutation: (.*)\n", output)[1:]
     return {name: _permutation(text, sql) for name, text in zip(parts[::2], parts[1::2])}
 
 
