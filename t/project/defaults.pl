@@ -1,0 +1,108 @@
+# defaults.pl - with no option but "quorum", an existing table gives right results, or the statement is refused.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableGate;
+use HTableLiar;
+use HTableTest qw(messages_of put);
+use HTableUtils qw(outcome plan_of state_of);
+use Test::More;
+
+my $t = HTableTest->begin('defaults', locale => 'en-US');
+my $db = $t->connect;
+my $table = $t->table('rows');
+$t->htool("create\t$table\td");
+
+sub declare
+{
+	my ($name, $server, $columns) = @_;
+	return $db->do(qq{CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE "C", }
+		. ($columns // 'v text') . ") SERVER $server OPTIONS (table_name '$table', family 'd', truncatable 'on')");
+}
+
+declare('t', 'hbase');
+
+subtest 'ROLLBACK and a failed statement leave the table as it was' => sub {
+	$db->do(q{INSERT INTO t VALUES ('a', 'old')});
+	$db->do(q{BEGIN; INSERT INTO t VALUES ('b', 'new'); UPDATE t SET v = 'new'; ROLLBACK});
+	is(state_of($db, 'INSERT INTO t SELECT i, 1 / (3000 - i) FROM generate_series(1, 3000) i'), '22012', 'it fails');
+	is(outcome($db, 'TABLE t'), 'a,old', 'nothing is written');
+};
+
+subtest 'a second foreign server does not miss the changes of its transaction' => sub {
+	$t->htool(HTableLiar::other_cluster('/tap_defaults', 'another'));
+	$t->make_server($db, 'same');
+	$t->make_server($db, 'spelled', HTableTest::other_address());
+	$t->make_server($db, 'another', znode_parent => '/tap_defaults');
+	declare($_, $_) for qw(same spelled another);
+	my $after = sub {
+		my ($first, $sql) = @_;
+		$db->do("BEGIN; $first");
+		my $found = outcome($db, $sql);
+		$db->do('ROLLBACK');
+		return $found;
+	};
+	my $change = q{INSERT INTO t VALUES ('b', 'new')};
+	is($after->($change, $_), 'SQLSTATE 55006', "refused: $_")
+		for 'TABLE same', 'TABLE spelled', q{UPDATE same SET v = '' WHERE k = 'b'}, q{INSERT INTO same VALUES ('b')},
+		'TRUNCATE same', 'ALTER TABLE same ALTER v SET NOT NULL';
+	is($after->($change, 'TABLE another'), 'a,old', 'a table of that name in another cluster is read');
+	is($after->($_, 'TABLE same'), 'a,old', "and so is this one after: $_")
+		for 'SELECT FROM t FOR UPDATE', "SAVEPOINT s; $change; ROLLBACK TO s";
+};
+
+subtest "a small INSERT does not overwrite another program's row" => sub {
+	my $gate = HTableGate->for_sandbox;
+	$gate->watch(qw(Multi Mutate));
+	$t->make_server($db, 'gated', hosts => $gate->hosts);
+	declare('gated', 'gated');
+	for my $rows (1, 8)
+	{
+		my $has_put;
+		my ($state) = $gate->run($db, "INSERT INTO gated SELECT '$rows-' || i, 'mine' FROM generate_series(1, $rows) i",
+			sub { $t->htool(put($table, "$rows-1", 'd', 'v', 'theirs')) if $_[3] =~ /mine/ && !$has_put++; return });
+		is(outcome($db, "SELECT v FROM t WHERE k = '$rows-1'"), 'theirs', "of $rows rows: the other row stays");
+		like($state, qr/^(?:40001|40003|23505)$/, '... and the COMMIT fails');
+	}
+};
+
+subtest "a counter's conflict with another program names mode through" => sub {
+	declare('counter', 'hbase', q{n bigint OPTIONS (encoding 'binary'), v text});
+	$db->do(q{INSERT INTO counter VALUES ('n', 0, 'x')});
+	for ([ 'n = n + 1', 'n', "\0" x 7 . "\5", 1 ], [ q{v = v || 'x'}, 'v', 'y', 0 ])
+	{
+		my ($assignment, $column, $value, $is_counter) = @$_;
+		$db->do("BEGIN; UPDATE counter SET $assignment WHERE k = 'n'");
+		$t->htool(put($table, 'n', 'd', $column, $value));
+		is(state_of($db, 'COMMIT') . ($db->errstr =~ /write_mode 'through'/ ? 1 : 0), "40001$is_counter", $assignment);
+	}
+};
+
+subtest 'times are right or refused' => sub {
+	is(state_of($db, q{SET LOCAL htable_fdw.as_of = '2024-06-01 00:00Z'; TABLE t}), '0A000',
+		'a past that HBase does not keep');
+	$t->htool(put($table, 'us', 'd', 'v', 'x', 1_700_000_000_000_000));
+	declare('timed', 'hbase', q{v text, at timestamptz OPTIONS (column ':timestamp')});
+	$db->do(q{BEGIN; DECLARE c CURSOR FOR SELECT at FROM timed WHERE k >= 'us'});
+	is(state_of($db, 'FETCH c'), '22008', 'a time in microseconds, before its row is returned');
+	$db->do('ROLLBACK');
+	like(messages_of($db, 'ANALYZE timed'), qr/^WARNING.*after the year 9999/, '... of which ANALYZE only warns');
+};
+
+subtest 'an import finds rare columns, and knows all letters' => sub {
+	my ($ascii, $names) = map { $t->table($_) } qw(ascii names);
+	$t->htool((map {"create\t$_\td"} $ascii, $names), put($names, "\xC3\x89lodie", 'd', 'v', 'x'),
+		(map { put($ascii, "k$_", 'd', 'v', 'x') } 1000 .. 2999), put($ascii, 'k2345', 'd', 'rare', 'found'));
+	$db->do("SET client_min_messages = warning; IMPORT FOREIGN SCHEMA \"default\" LIMIT TO ($ascii, $names)"
+		. ' FROM SERVER hbase INTO public');
+	is(outcome($db, "SELECT max(rare) FROM $ascii"), 'found', 'a cell that one row of 2000 has');
+	is(outcome($db, qq{SELECT count(*) FROM $names WHERE id ILIKE U&'\\00E9l%'}), 1, 'ILIKE on a key beyond ASCII');
+	like(plan_of($db, "SELECT * FROM $ascii WHERE id BETWEEN 'k2000' AND 'k2009'"), qr/key range, exact/,
+		'a key in ASCII keeps its ranges');
+};
+
+$t->finish;
+done_testing();
