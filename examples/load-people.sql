@@ -15,7 +15,9 @@ CREATE FOREIGN TABLE people_json (nama text, umur int, line int OPTIONS (column 
 CREATE FOREIGN TABLE people_avro (nama text, umur int, line int OPTIONS (column ':number')) SERVER lake OPTIONS (path 'people.avro');
 
 SELECT htable_drop_table('hbase', table_name, disable => true) FROM htable_list_tables('hbase') WHERE table_name = 'people' \g /dev/null
-SELECT htable_create_table('hbase', 'people', '{"cf": {"VERSIONS": 5}, "attr": {}}', '{p001001,p002001,p003001}') \g /dev/null
+-- Time travel needs families that discard nothing.
+SELECT htable_create_table('hbase', 'people', jsonb_build_object('cf', history, 'attr', history), '{p001001,p002001,p003001}')
+  FROM CAST('{"VERSIONS": 2147483647, "KEEP_DELETED_CELLS": true}' AS jsonb) AS history \g /dev/null
 
 -- A row of this table is what was known of a person at a time.
 CREATE FOREIGN TABLE people_seen (

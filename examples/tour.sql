@@ -3,7 +3,7 @@
 -- `./sandbox demo` runs it against the table "people", which load-people.sql
 -- has filled from examples/data.  Its rows:
 --   row key  p000001, p000002, ...
---   cf:nama  text          cf:umur  4-byte integer, kept in up to five versions
+--   cf:nama  text          cf:umur  4-byte integer, with its earlier versions
 --   attr:source, attr:line  text: the landing file a person came from
 \set QUIET on
 \set ON_ERROR_STOP on
@@ -17,7 +17,7 @@ SET search_path = tour, public;
 
 \echo '--- 1. Declare the cluster and a table'
 CREATE EXTENSION htable_fdw;
-CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;
 
 CREATE FOREIGN TABLE person (

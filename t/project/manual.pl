@@ -42,9 +42,9 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
-my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], indexes => ['by_customer'],
-	import => [qw(shop trip)], pushdown => ['sale'], tables => [qw(visitor reading point trace)],
-	transactions => ['stock'], writes => ['person']);
+my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], history => ['event_log'],
+	indexes => ['by_customer'], import => [qw(shop trip)], pushdown => ['sale'],
+	tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (README => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
 	'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
@@ -113,8 +113,17 @@ sub make_files
 		=~ /^(?:CREATE (?:FOREIGN )?TABLE|INSERT INTO(?= visit )|ANALYZE) (?:person|person_history|visit)\b.*?;\n/msg);
 	write_file("$landing/new.jsonl", qq({"id": "p2", "nama": "Budi", "umur": 41}\n));
 	run_htool('avro', "$fixtures/person.avsc", "$landing/new.jsonl", "$landing/day/new.avro");
-	return system('sh', '-c', 'cp -R "$0" "$1" && chmod -R a+rX "$1"', "$root/examples/snapshot", "$files") == 0
-		|| die "no snapshot was copied\n";
+	return system('sh', '-c', 'cp -R "$0/snapshot" "$1" && cp -R "$0/data" "$1/people" && chmod -R a+rX "$1"',
+		"$root/examples", "$files") == 0
+		|| die "the examples' files were not copied\n";
+}
+
+# Loads the table "people" by the script of `./sandbox demo`, and replaces the one that the demo has left.
+sub load_people
+{
+	return system(qw(psql -Xq -U postgres -p 5432 -d app -o /dev/null), '-h', "$pg->{home}", '-v',
+		"quorum=$ENV{HTABLE_QUORUM}", '-v', "storage=file://$files/people", '-f', "$root/examples/load-people.sql") == 0
+		|| die "the table people was not loaded\n";
 }
 
 # The SQL tests may be using these tables, so they are loaded only if they are absent.
@@ -235,8 +244,7 @@ my @pages = ('README.md');
 find(sub { push @pages, $File::Find::name =~ s{^\Q$root/}{}r if /\.md$/ }, "$root/docs");
 
 make_files();
-# This loads the table as `./sandbox demo` does, and replaces the one that the demo has left.
-run_htool('people', "$root/examples/data", 'people');
+load_people();
 $t->htool("drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
 load_phoenix_tables();
 check_session('the container images', 'README', grep { $_->{sql} !~ /people/ } as_read('README.md'));
@@ -246,7 +254,7 @@ check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md doc
 	as_read('docs/guide/leaving.md'),
 	{ place => 'both copies', sql => q{SELECT count(*) = 4001 AS holds FROM people_copy JOIN people_here USING (id);
 		DROP OWNED BY analyst; DROP ROLE analyst} });
-run_htool('people', "$root/examples/data", 'people');
+load_people();
 $t->htool(map { "drop\t$_" } @{ $CREATES{moving} });
 check_session('the README, then the guide to moving', 'README', blocks_as_written('README.md'),
 	steps_of('moving', blocks_of('docs/guide/moving.md')));
