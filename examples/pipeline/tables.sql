@@ -12,7 +12,7 @@ CREATE EXTENSION IF NOT EXISTS htable_fdw;
 DROP SCHEMA IF EXISTS library CASCADE;
 DROP SERVER IF EXISTS library CASCADE;
 
-CREATE SERVER library FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction', bulk_storage 'staging');
+CREATE SERVER library FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', bulk_storage 'staging');
 CREATE USER MAPPING FOR PUBLIC SERVER library OPTIONS (user 'library');
 
 -- The tables in HBase, unless they are there.

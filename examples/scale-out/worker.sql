@@ -1,7 +1,7 @@
 -- Declares the table of sales on one PostgreSQL server.  The variable quorum locates HBase.
 \set ON_ERROR_STOP on
 CREATE EXTENSION IF NOT EXISTS htable_fdw;
-CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', write_mode 'transaction');
+CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;
 
 CREATE FOREIGN TABLE sale (

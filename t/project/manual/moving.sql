@@ -4,7 +4,7 @@ SELECT count(*) = 1 AS holds FROM htable_backups WHERE obstacle IS NULL AND card
 -- at the end
 SELECT count(*) = 10000 AS holds FROM orders;
 SELECT string_agg(note, ' ' ORDER BY at) = 'late early' AS holds FROM event;
-SELECT srvoptions @> '{updatable=true,write_mode=transaction,move_layout=packed,mvcc=on,compression=GZ}' AS holds
+SELECT srvoptions @> '{updatable=true,move_layout=packed,mvcc=on,compression=GZ}' AS holds
   FROM pg_foreign_server WHERE srvname = 'hbase';
 CALL htable_backup(ttl => '14 days');
 SELECT obstacle IS NULL AS holds FROM htable_backups ORDER BY started_at DESC LIMIT 1;
