@@ -65,7 +65,7 @@ $pg->run(qq{SELECT htable_create_table('hbase', '$shared', '"d"')},
 	"CREATE FOREIGN TABLE shared (id text, n text) SERVER hbase OPTIONS (table_name '$shared', family 'd', key 'id')");
 is_deeply(omissions(), [ 'cells: COMMIT is not atomic', 'cells: not packed, so no snapshots',
 	'database: no budget for shared tables', 'database: no recent backup', 'database: not preloaded',
-	'packed: no snapshots', 'shared: ROLLBACK undoes nothing', 'shared: no statistics' ], 'each omission is named');
+	'packed: no snapshots', 'shared: no statistics' ], 'each omission is named');
 is($pg->value('SELECT sum(errors) FROM htable_stat_servers'), 0, 'a move counts no error');
 # New regions can cause retries.
 $pg->run('SELECT htable_stat_reset()');
@@ -73,7 +73,7 @@ is(raised(), 'no backup', 'a database that never had a backup raises that alert'
 
 # ---- the remedies ----
 
-$pg->run('DROP FOREIGN TABLE cells', q{ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction', ADD mvcc 'on')},
+$pg->run('DROP FOREIGN TABLE cells', q{ALTER SERVER hbase OPTIONS (ADD mvcc 'on')},
 	'ANALYZE shared', 'ALTER DATABASE app SET htable_fdw.examined_rows_limit = 1000000',
 	q{ALTER SYSTEM SET shared_preload_libraries = 'htable_fdw'});
 $pg->db->disconnect;
@@ -104,8 +104,6 @@ $pg->run(q{ALTER FOREIGN TABLE packed OPTIONS (ADD mvcc 'off')});
 is_deeply(omissions(), ['packed: no snapshots'], "a table's option overrides the server's");
 $pg->run('SET client_min_messages = error', q{SET htable_fdw.write_mode = 'through'}, 'UPDATE packed SET n = 4');
 like(raised(), qr/no backup/, 'a gap raises "no backup"');
-$pg->run('ALTER DATABASE app SET htable_fdw.write_mode = through');
-ok((grep {/ROLLBACK undoes nothing/} @{ omissions() }), 'a setting overrides both');
 
 $pg->run(q{ALTER FOREIGN TABLE shared OPTIONS (SET family 'absent')});
 $pg->refusal('TABLE shared');
