@@ -15,6 +15,9 @@ my $t = HTableTest->begin('backup_privileges');
 my $app = HTableBackup->new($t, wal_level => 'logical', default_transaction_isolation => 'serializable');
 my $pg = $app->{pg};
 my $item = $app->name('item');
+
+# SERIALIZABLE refuses writes unless the option is set.
+$pg->run(q{ALTER SERVER hbase OPTIONS (ADD mvcc 'off')}) unless $ENV{HTABLE_TEST_MVCC};
 $pg->run(map({"CREATE ROLE $_ LOGIN"} qw(keeper reader operator)), 'CREATE ROLE monitor LOGIN IN ROLE pg_monitor',
 	'ALTER DATABASE app OWNER TO keeper', 'GRANT USAGE ON FOREIGN SERVER hbase TO keeper, operator, monitor',
 	'CREATE USER MAPPING FOR PUBLIC SERVER hbase', 'GRANT EXECUTE ON FUNCTION htable_move TO keeper');

@@ -47,7 +47,10 @@ my %shapes = (
 	cells => [ "k bytea OPTIONS (column ':key'), $at, f text OPTIONS (column ':family'),"
 		. " q text OPTIONS (column ':qualifier'), x text OPTIONS (column ':value')",
 		"shape 'cells', key_prefix 'c'" ]);
-for my $side ([ 'loaded', $loaded, "write_mode 'bulk'" ], [ 'twin', $twin, "insert_mode 'upsert'" ])
+
+# The twin must get each row as a write of its own.  Mode "transaction" would merge a statement's rows of one key.
+for my $side ([ 'loaded', $loaded, "write_mode 'bulk'" ],
+	[ 'twin', $twin, "insert_mode 'upsert', write_mode 'through'" ])
 {
 	$db->do("CREATE SCHEMA $side->[0]");
 	$db->do("CREATE FOREIGN TABLE $side->[0].$_ ($shapes{$_}[0])"
@@ -126,9 +129,9 @@ is(join(' ', HTableBulk::leftovers($loaded)), '', 'no staged file is left');
 $db->do(<<"SQL");
 RESET search_path;
 CREATE FOREIGN TABLE small (k text OPTIONS (column ':key') COLLATE "C", v text)
-	SERVER hbase OPTIONS (table_name '$small', family 'cf', write_mode 'transaction');
+	SERVER hbase OPTIONS (table_name '$small', family 'cf');
 CREATE FOREIGN TABLE other (k text OPTIONS (column ':key') COLLATE "C", v text)
-	SERVER hbase OPTIONS (table_name '$other', family 'cf', write_mode 'transaction');
+	SERVER hbase OPTIONS (table_name '$other', family 'cf');
 SQL
 my $bulk = "BEGIN; SET LOCAL htable_fdw.write_mode = 'bulk';";
 my $usual = "SET LOCAL htable_fdw.write_mode = 'options';";
@@ -147,7 +150,7 @@ $usual INSERT INTO other VALUES ('o', '3'); COMMIT
 SQL
 is(value($both), 'a 1 o 3 z 2',
 	'a failed statement loads nothing, COPY loads, and COMMIT also writes the changes of other tables');
-is(state_undone("$bulk INSERT INTO small VALUES ('b', '1'); $usual SET LOCAL htable_fdw.write_mode = 'transaction';
+is(state_undone("$bulk INSERT INTO small VALUES ('b', '1'); $usual
 	ALTER FOREIGN TABLE other OPTIONS (unique_check 'commit'); INSERT INTO other VALUES ('o', '4'); COMMIT")
 	. value($both) . HTableBulk::leftovers($small),
 	'23505a 1 o 3 z 20', 'a conflict of those changes at COMMIT loads nothing, and leaves no staged file');

@@ -130,12 +130,13 @@ sub compare
 	}
 	for my $shape (qw(row versions))
 	{
+		# The families discard cells.  Their files must give the same incomplete past as HBase.
 		my @wrong;
 		for my $family (map { sprintf 'f%02d', $_ } grep { $ENV{HTABLE_TEST_ALL} || rand() < 0.25 } 0 .. FAMILIES - 1)
 		{
 			$self->declare($of,
 				join(', ', $KEY, $TIME, "past bigint OPTIONS (column ':as_of')", map { "$_ text" } @QUALIFIERS),
-				"family '$family', shape '$shape'");
+				"family '$family', shape '$shape', past_reads 'allow'");
 			push @wrong, map { "$family: $_" } $self->differing($self->_random_queries);
 		}
 		is(join("\n", @wrong), '', "$when: shape $shape gives the same by keys and times");

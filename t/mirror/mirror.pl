@@ -118,7 +118,7 @@ is($pg->mirror('l', 'last_comparison'), $compared, 'all that took no comparison'
 
 # ---- a second mirror, of another role ----
 
-$pg->run(declaration('g', "k int OPTIONS (column ':key'), n int", "key_prefix 'k', write_mode 'transaction'"),
+$pg->run(declaration('g', "k int OPTIONS (column ':key'), n int", "key_prefix 'k', mvcc 'off'"),
 	'GRANT ALL ON g TO keeper', 'GRANT USAGE ON FOREIGN SERVER hbase TO keeper',
 	'GRANT EXECUTE ON FUNCTION htable_mirror, htable_mirror_end TO keeper', 'SET ROLE keeper',
 	'CREATE TABLE parts (who name DEFAULT current_user, n int, k int PRIMARY KEY, twice int GENERATED ALWAYS'

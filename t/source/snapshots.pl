@@ -186,8 +186,8 @@ is(state_of($db, "SELECT htable_snapshot('live', NULL)"), '22004', '... and NULL
 is(state_of($db, "SELECT htable_snapshot('kept', 'x')"), '0A000', 'files take no snapshot');
 is(state_of($db, "SET TRANSACTION READ ONLY; SELECT htable_snapshot('live', 'x')"), '25006',
 	'nor does a transaction that only reads');
-is(state_of($db, "SET LOCAL htable_fdw.write_mode = transaction; INSERT INTO live VALUES ('x', 1);"
-	. " SELECT htable_snapshot('live', 'x')"), '55006', '... or whose changes it would lack');
+is(state_of($db, "INSERT INTO live VALUES ('x', 1); SELECT htable_snapshot('live', 'x')"), '55006',
+	'... or whose changes it would lack');
 is(state_of($db, "ALTER FOREIGN TABLE live OPTIONS (SET table_name 'tap_none'); SELECT htable_snapshot('live', 'x')"),
 	'HV00R', 'a missing table has none');
 is(state_of($db, "SELECT htable_drop_snapshot('hbase', '$name')"), '', 'a snapshot is deleted');
