@@ -48,8 +48,7 @@ def prepare(
     execute(
         database,
         "CREATE EXTENSION htable_fdw",
-        "CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw"
-        f" OPTIONS (quorum '{quorum}', write_mode 'transaction')",
+        f"CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '{quorum}')",
         "CREATE USER MAPPING FOR PUBLIC SERVER hbase",
         *(
             "SELECT htable_drop_table('hbase', t.name, disable => true)"

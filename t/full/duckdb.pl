@@ -38,7 +38,7 @@ sub load { return system('sh', '-c', "cd '$directory' && exec > log 2>&1\n$pipe"
 mkdir "$directory/in" or die "mkdir: $!\n";
 $t->htool("create\t$table\td");
 $db->do("CREATE FOREIGN TABLE person (id text OPTIONS (column ':key'), nama text, umur int) SERVER hbase"
-	. " OPTIONS (table_name '$table', family 'd', row_marker 'd:_', write_mode 'through')");
+	. " OPTIONS (table_name '$table', family 'd', row_marker 'd:_')");
 
 ok(!load(), 'a missing file fails the load');
 write_parquet('a', "SELECT 'p' || i AS id, 'n' AS nama, 1 AS umur FROM range(" . ROWS . ') AS r(i)');

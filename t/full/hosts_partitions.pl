@@ -119,7 +119,7 @@ is($kept, ROUNDS * WRITES_PER_ROUND, 'no acknowledged overwrite is lost');
 # ---- transfers on exclusive tables ----
 
 my @tables = qw(checking savings hold);
-create_table($_, q{write_mode 'transaction', exclusive 'true'}) for @tables;
+create_table($_, q{exclusive 'true'}) for @tables;
 $pg->run('CREATE TABLE receipt (id uuid DEFAULT gen_random_uuid())',
 	map { "CREATE TABLE ${_}_twin (LIKE $_, PRIMARY KEY (k))" } @tables);
 $pg->run("INSERT INTO $_ SELECT generate_series(1, @{[ ACCOUNTS ]}), 0") for map { ($_, "${_}_twin") } @tables;

@@ -9,6 +9,9 @@
 # and what it was told.  In the end these are held against all versions and
 # markers that HBase's own client finds.
 #
+# The writes are in mode "through", which sends Increments, and whose errors count the
+# rows that stay.  transfers.pl tests mode "transaction".
+#
 #	LEDGER_EVENTS	how many events (14); SIGINT makes the next one the last
 #	LEDGER_ROWS		rows that are written again and again by COPY (5000)
 #	LEDGER_SEED		of the random choices; else HTABLE_TEST_SEED
@@ -66,7 +69,7 @@ sub random_key { return sprintf '%03dm', 1 + int rand 998 }
 my $table = $t->table('rows');
 my $keep = 'VERSIONS=1000000,KEEP_DELETED_CELLS=TRUE';
 $t->htool(join("\t", 'create', $table, "a,$keep;b,$keep", map { sprintf '%03d', $_ * 125 } 1 .. 7));
-$t->make_server($db, 'patient', operation_timeout => '120s', batch_size => 100);
+$t->make_server($db, 'patient', operation_timeout => '120s', batch_size => 100, write_mode => 'through');
 my $columns = "(k text OPTIONS (column ':key') COLLATE \"C\", w text OPTIONS (column 'a:w'), w2 text OPTIONS (column 'b:w'),"
 	. " p text OPTIONS (column 'b:p'), n bigint OPTIONS (column 'a:n', encoding 'binary'))";
 $db->do("CREATE FOREIGN TABLE rows $columns SERVER patient OPTIONS (table_name '$table', row_marker 'a:_')");

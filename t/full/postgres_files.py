@@ -190,7 +190,8 @@ def make_common(admin: Session) -> None:
     for side in "lf":
         admin.ask(f"CREATE DATABASE reg_{side}_common TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'")
     pair = Pair("_common")
-    options = f"quorum '{os.environ['HTABLE_QUORUM']}', write_mode 'transaction'"
+    # Some files write in SERIALIZABLE, which is refused unless the option "mvcc" is set.
+    options = f"quorum '{os.environ['HTABLE_QUORUM']}', mvcc 'off'"
     for sql in (
         "CREATE EXTENSION htable_fdw",
         f"CREATE SERVER reg_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS ({options})",

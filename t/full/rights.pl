@@ -59,7 +59,7 @@ is(counted('tap_rights_alice', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}
 my $own = $t->table('own');
 $t->htool("create\t$own\ta");
 $db->do("CREATE FOREIGN TABLE own (k text, v text) SERVER hbase OPTIONS (table_name '$own', key 'k', family 'a',"
-	. " write_mode 'transaction', insert_mode 'upsert', exclusive 'true'); GRANT ALL ON own TO PUBLIC");
+	. " insert_mode 'upsert', exclusive 'true'); GRANT ALL ON own TO PUBLIC");
 for ([ '', '42501 0' ], [ R => '42501 0' ], [ W => 'a 2' ])
 {
 	my ($permission, $expected) = @$_;

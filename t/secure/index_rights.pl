@@ -22,7 +22,7 @@ my @users = sort keys %permissions;
 $t->htool("create\t$table\tc", map { "grant\t$_\t$table\t-\t-\t" . ($_ eq 'alice' ? 'RWC' : 'RW') } @users);
 $db->do(<<"SQL");
 CREATE FOREIGN TABLE member (id int, email text, city text, visits int) SERVER hbase
-	OPTIONS (table_name '$table', family 'c', key 'id', row_marker 'c:_', exclusive 'on', write_mode 'transaction');
+	OPTIONS (table_name '$table', family 'c', key 'id', row_marker 'c:_', exclusive 'on');
 INSERT INTO member SELECT i, 'm' || i, 'c' || i / 2, 0 FROM generate_series(1, 1000) AS i
 SQL
 
