@@ -25,6 +25,7 @@ my $plain = 'SET htable_fdw.enable_aggregate = off';
 my $parallel = 'SET max_parallel_workers_per_gather = 2; SET parallel_setup_cost = 0;'
 	. ' SET min_parallel_table_scan_size = 0';
 my $unshared = 'SET htable_fdw.enable_shared_cache = off';
+my $through = "SET htable_fdw.write_mode = 'through'";
 
 sub point { return 'SELECT count(v) FROM big WHERE k = ' . $sim->key(@_) }
 
@@ -43,19 +44,20 @@ sub cold
 for my $switch ('on', 'off')
 {
 	my $set = "SET htable_fdw.enable_shared_cache = $switch";
+	my $load = "INSERT INTO upserted SELECT k, 'new' FROM (" . $sim->scattered(5000, 'new') . ') AS new';
 	my @jobs = (
 		[ 'a list of keys', $sim->list_query(500), 500, SERVERS * 2 ],
 		[ 'a join by key', 'SELECT count(v) FROM (' . $sim->scattered(500) . ') AS wanted JOIN big USING (k)',
 			500, SERVERS * 4 ],
-		[ 'a load', "INSERT INTO upserted SELECT k, 'new' FROM (" . $sim->scattered(5000, 'new') . ') AS new',
-			5000, SERVERS * 2 ],
+		[ 'a blind load', $load, 5000, SERVERS * 2, $through ],
+		[ 'a load whose COMMIT reads before it writes', $load, 5000, 2 * SERVERS * 2 ],
 		[ 'a reversed scan',
 			"SELECT count(*) FROM (SELECT k FROM thin WHERE k < '000000025000' ORDER BY k DESC OFFSET 0) AS s",
 			2500, 500 ]);
 	for (@jobs)
 	{
-		my ($name, $sql, $rows, $calls) = @$_;
-		my $c = cold($sql, $set);
+		my ($name, $sql, $rows, $calls, @mode) = @$_;
+		my $c = cold($sql, $set, @mode);
 		ok($c->{result} == $rows && lookups($c) <= 12 && $c->{calls} <= $calls,
 			"with sharing $switch, $name finds its regions in few calls, and then calls each server seldom")
 			or diag(explain($c));
@@ -161,14 +163,17 @@ for my $case ([ 1, 'on' ], [ 2, 'off' ])
 	is("$c->{result} $c->{unanswered}", '8 1',
 		"with sharing $case->[1], a session waits once for a silent server, not for each region");
 }
+for my $case (
+	[ 3, '40003,,,,,,, 7', 'of blind writes to its regions, only the first has an unknown outcome', $through ],
+	[ 6, ',,,,,,, 8', 'COMMITs to its regions all succeed, since the first finds out by its read' ])
 {
-	my $db = $sim->session;
-	my @regions = lose_server(3, $db);
+	my ($region, $expected, $name, @mode) = @$case;
+	my $db = $sim->session(@mode);
+	my @regions = lose_server($region, $db);
 	my @inserts = map { 'INSERT INTO upserted VALUES (' . $sim->key($_, 1) . ", 'new')" } @regions;
 	$db->do('SET client_min_messages = error');
 	$c = $sim->count(sub { join ',', map { my $sql = $_; state_of($db, $sql) } @inserts });
-	is("$c->{result} $c->{written}", '40003,,,,,,, 7',
-		'of writes to its regions, only the first has an unknown outcome');
+	is("$c->{result} $c->{written} $c->{unanswered}", "$expected 1", $name);
 }
 $sim->set_options('DROP rpc_timeout');
 

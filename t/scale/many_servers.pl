@@ -20,6 +20,7 @@ my $sim = HTableSimulator->new($t, 'wide', SERVERS, SERVERS);
 $sim->set_options("ADD use_remote_estimate 'off'");
 $sim->declare('upserted', 'big', "insert_mode 'upsert'");
 my $db = $sim->session;
+my $through = "SET LOCAL htable_fdw.write_mode = 'through'";
 my $new_rows = "SELECT k, 'new' FROM (" . $sim->scattered(2000, 'new') . ') AS new';
 
 # ---- more servers than descriptors ----
@@ -29,11 +30,10 @@ is($c->{result}, 2000, 'a list of keys is read from all servers');
 cmp_ok($c->{open}, '<', SERVERS / 2, '... although the backend cannot have a connection to each');
 cmp_ok($c->{calls}, '<=', LIST_CALLS, '... by one call of each');
 is($sim->count_sql($db, "INSERT INTO big $new_rows")->{written}, 2000, 'an INSERT writes all of its rows');
-is($sim->count_sql($db,
-	"BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; INSERT INTO upserted $new_rows; COMMIT")->{written},
-	2000, 'so does a COMMIT');
+is($sim->count_sql($db, "$through; INSERT INTO big $new_rows")->{written}, 2000, '... also in mode through');
+is($sim->count_sql($db, "BEGIN; INSERT INTO upserted $new_rows; COMMIT")->{written}, 2000, 'so does a COMMIT');
 my $update = "UPDATE big SET v = v || 'x' WHERE k = ANY (ARRAY(" . $sim->scattered(2000) . '))';
-is($sim->count_sql($db, "BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; $update; COMMIT")->{written}, 2000,
+is($sim->count_sql($db, "BEGIN; $update; COMMIT")->{written}, 2000,
 	'... also of changes with conditions, for which each server is probed');
 
 # For lack of file descriptors the RPCs go out in three waves, the last of which waits longer than rpc_timeout.
@@ -137,18 +137,27 @@ $sim->declare('upserted', 'big', "insert_mode 'upsert'");
 $sim->declare('by_thousands', 'big', "batch_size '1000'");
 $db = $sim->session;
 
+# Returns the calls of the INSERT, and those of its whole transaction.
 sub load
 {
-	my ($table, $rows) = @_;
-	my $counted = $sim->count_sql($db,
+	my ($table, $rows, @mode) = @_;
+	$db->do($_) for 'BEGIN', @mode;
+	my $statement = $sim->count_sql($db,
 		"INSERT INTO $table SELECT k, 'new' FROM (" . $sim->scattered($rows, 'new') . ') AS new');
-	is($counted->{written}, $rows, "$rows scattered rows are written to $table");
-	return $counted->{calls};
+	my $commit = $sim->count_sql($db, 'COMMIT');
+	is((@mode ? $statement : $commit)->{written}, $rows,
+		"$rows scattered rows are written to $table by " . (@mode ? 'the statement' : 'COMMIT'));
+	return { statement => $statement->{calls}, all => $statement->{calls} + $commit->{calls} };
 }
 
-cmp_ok(load('upserted', 40000), '<=', 4 * 100, '... in a few calls of each server, although they exceed the window');
-cmp_ok(load('big', 6400), '<=', 5 * 100, '... in batches that grow with the servers');
-cmp_ok(load('by_thousands', 6400), '>=', 7 * 100, '... in batches of the size that the option gives');
+cmp_ok(load('upserted', 40000, $through)->{all}, '<=', 4 * 100,
+	'... in a few calls of each server, although they exceed the window');
+cmp_ok(load('big', 6400, $through)->{all}, '<=', 5 * 100, '... in batches that grow with the servers');
+cmp_ok(load('by_thousands', 6400, $through)->{all}, '>=', 7 * 100, '... in batches of the size that the option gives');
+
+cmp_ok(load('upserted', 40000)->{all}, '<=', 4 * 2 * 100, '... by a read and a write of each server for 10000 rows');
+cmp_ok(load('big', 6400)->{statement}, '<=', 3 * 100, '... after lookups in batches that grow with the servers');
+cmp_ok(load('by_thousands', 6400)->{statement}, '>=', 7 * 100, '... after lookups of the size that the option gives');
 
 # ---- wide rows ----
 
@@ -163,10 +172,17 @@ sub growth_mb
 $sim->command('values 100000');
 cmp_ok(growth_mb($sim->session, $sim->list_query(800)), '<', 50, 'a list of keys does not hold 80 MB of rows at once');
 $sim->command('values 0');
-$db = $sim->session;
-$db->do($sim->list_query(1000));
-cmp_ok(growth_mb($db, "INSERT INTO small SELECT 'n' || i, repeat(md5(i::text), 500) FROM generate_series(1, 3200) AS i"
-	. " ON CONFLICT DO NOTHING"),
-	'<', 110, 'the rows that PostgreSQL buffers for ON CONFLICT do not grow with the servers');
+
+# Only the statement is measured, since COMMIT holds the changes several times over.
+my $wide_rows = "INSERT INTO small SELECT 'n' || i, repeat(md5(i::text), 500) FROM generate_series(1, 3200) AS i"
+	. ' ON CONFLICT DO NOTHING';
+for my $case ([ 'the rows that PostgreSQL buffers for ON CONFLICT do not grow with the servers' ],
+	[ '... nor in mode through', $through ])
+{
+	my ($name, @mode) = @$case;
+	$db = $sim->session($sim->list_query(1000), 'BEGIN', @mode);
+	cmp_ok(growth_mb($db, $wide_rows), '<', 110, $name);
+	$db->do('ROLLBACK');
+}
 
 done_testing();

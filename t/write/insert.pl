@@ -1,6 +1,7 @@
 # insert.pl - what INSERT and COPY promise: a row that was inserted is there,
 # whatever was deleted before it and by whom; of many that insert a key one
-# wins, and its row is whole; what a failing statement wrote is told.
+# wins, and its row is whole; a failing statement writes nothing, or in mode
+# through tells what it wrote.
 #
 # HTABLE_TEST_ROUNDS and HTABLE_TEST_KEYS make it longer.
 use strict;
@@ -31,20 +32,29 @@ my $keys = how_many('HTABLE_TEST_KEYS', 500, 2000);
 
 my $t = HTableTest->begin('insert');
 my $db = $t->connect;
-my $table = $t->table('rows');
-$t->htool("create\t$table\tcf,VERSIONS=1\tk1000\tk3000");
+
+# The HBase table and the options of the mode that is being tested.
+my ($table, %mode);
 
 sub foreign_table
 {
-	my ($name, $columns, %options) = (@_, table_name => $table, family => 'cf');
+	my ($name, $columns, %options) = (@_, %mode, table_name => $table, family => 'cf');
 	my $list = join ', ', map { "$_ " . $db->quote($options{$_}) } sort keys %options;
 	$db->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE \"C\", $columns)"
 		. " SERVER $HTableTest::SERVER OPTIONS ($list)");
 }
 
-foreign_table('marked', 'a text, b text, c text', row_marker => 'cf:_');
-foreign_table('upserted', 'a text, b text, m jsonb OPTIONS (column \'cf:m_*\')', insert_mode => 'upsert');
-foreign_table('bare', 'a text');
+# Makes empty tables with these options, in a schema of their own.
+sub begin_mode
+{
+	(my $name, %mode) = @_;
+	$table = $t->table($name);
+	$t->htool("create\t$table\tcf,VERSIONS=1\tk1000\tk3000");
+	$db->do("CREATE SCHEMA $name; SET search_path = $name, public");
+	foreign_table('marked', 'a text, b text, c text', row_marker => 'cf:_');
+	foreign_table('upserted', 'a text, b text, m jsonb OPTIONS (column \'cf:m_*\')', insert_mode => 'upsert');
+	foreign_table('bare', 'a text');
+}
 
 # ---- rows after deletes ----
 
@@ -67,16 +77,25 @@ sub rounds_after_delete
 	is("$refused refused, $missing missing", '0 refused, 0 missing', $what);
 }
 
-rounds_after_delete('a row inserted after a delete is there', 'marked', sub { "delete\t$table\tagain\tcf\t-\t-" });
-rounds_after_delete('... without a row marker, too', 'bare', sub { "delete\t$table\tagain\tcf\t-\t-" });
+sub rows_after_deletes
 {
-	my $now = FUTURE;
-	rounds_after_delete('... and when cells and markers are in the future', 'marked',
-		sub { $now += 10; put($table, 'again', 'cf', 'a', 'x', $now - 1) . "\ndelete\t$table\tagain\tcf\t-\t$now" });
+	rounds_after_delete('a row inserted after a delete is there', 'marked',
+		sub { "delete\t$table\tagain\tcf\t-\t-" });
+	rounds_after_delete('... without a row marker, too', 'bare',
+		sub { "delete\t$table\tagain\tcf\t-\t-" });
+	{
+		my $now = FUTURE;
+		rounds_after_delete('... and when cells and markers are in the future', 'marked',
+			sub {
+				$now += 10;
+				put($table, 'again', 'cf', 'a', 'x', $now - 1) . "\ndelete\t$table\tagain\tcf\t-\t$now";
+			});
+	}
 }
 
 # ---- cells after NULL ----
 
+sub cells_after_null
 {
 	my ($wrong, $wrong_map) = (0, 0);
 	for my $round (1 .. $rounds)
@@ -88,14 +107,17 @@ rounds_after_delete('... without a row marker, too', 'bare', sub { "delete\t$tab
 		$wrong_map++ if ($m // '') ne $round;
 	}
 	is("$wrong cells, $wrong_map maps", '0 cells, 0 maps', 'a cell written after NULL is there');
-	# the second does not look what is there, and comes within the same millisecond now and then
+}
+
+# The second upsert does not look what is there, and comes within the same millisecond now and then.
+sub blind_cells_after_null
+{
 	$db->do('CREATE TABLE lost (round int)');
 	$db->do("DO \$\$ DECLARE found text; BEGIN FOR i IN 1 .. 10 * $rounds LOOP"
 		. " INSERT INTO upserted (k, a, b) VALUES ('plain', NULL, 'b'); INSERT INTO upserted (k, a, b) VALUES ('plain', i::text, 'b');"
 		. " SELECT a INTO found FROM upserted WHERE k = 'plain'; IF found IS DISTINCT FROM i::text THEN INSERT INTO lost VALUES (i); END IF;"
 		. ' END LOOP; END $$');
-	$wrong = $db->selectrow_array('SELECT count(*) FROM lost');
-	is($wrong, 0, '... also without a look');
+	is($db->selectrow_array('SELECT count(*) FROM lost'), 0, '... also without a look');
 }
 
 # ---- several sessions, the same keys ----
@@ -104,6 +126,7 @@ rounds_after_delete('... without a row marker, too', 'bare', sub { "delete\t$tab
 sub in_sessions
 {
 	my ($code) = @_;
+	my $path = $db->selectrow_array('SHOW search_path');
 	my @pipes;
 	for my $number (1 .. SESSIONS)
 	{
@@ -112,7 +135,11 @@ sub in_sessions
 		if (!$pid)
 		{
 			close $read;
-			my @numbers = eval { $code->($t->connect, $number) };
+			my @numbers = eval {
+				my $session = $t->connect;
+				$session->do("SET search_path = $path");
+				$code->($session, $number);
+			};
 			print $write $@ ? "died: $@" : join ' ', @numbers;
 			close $write;
 			POSIX::_exit(0);
@@ -147,41 +174,64 @@ sub torn
 		"SELECT count(*) FROM marked WHERE k LIKE '$prefix%' AND (a IS DISTINCT FROM b OR b IS DISTINCT FROM c)");
 }
 
-my @results = in_sessions(sub {
-	my ($session, $number) = @_;
-	my ($won, $lost, $other) = (0, 0, 0);
-	for my $key (shuffle(1 .. $keys))
-	{
-		my $state = sqlstate_of($session, sub { $session->do("INSERT INTO marked VALUES ('one$key', '$number', '$number', '$number')") });
-		$state eq '' ? $won++ : $state eq '23505' ? $lost++ : $other++;
-	}
-	return ($won, $lost, $other);
-});
-is(sum_of(0, @results), $keys, 'each key is won once');
-is(sum_of(1, @results), $keys * (SESSIONS - 1), '... and all others are told so by 23505');
-is(sum_of(2, @results), 0, '... and nothing else');
-is($db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'one%'"), $keys, '... and is there');
-is(torn('one'), 0, '... as one session wrote it');
+sub same_keys
+{
+	my @results = in_sessions(sub {
+		my ($session, $number) = @_;
+		my ($won, $lost, $other) = (0, 0, 0);
+		for my $key (shuffle(1 .. $keys))
+		{
+			my $state = sqlstate_of($session,
+				sub { $session->do("INSERT INTO marked VALUES ('one$key', '$number', '$number', '$number')") });
+			$state eq '' ? $won++ : $state eq '23505' ? $lost++ : $other++;
+		}
+		return ($won, $lost, $other);
+	});
+	is(sum_of(0, @results), $keys, 'each key is won once');
+	is(sum_of(1, @results), $keys * (SESSIONS - 1), '... and all others are told so by 23505');
+	is(sum_of(2, @results), 0, '... and nothing else');
+	is($db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'one%'"), $keys, '... and is there');
+	is(torn('one'), 0, '... as one session wrote it');
 
-@results = in_sessions(sub {
-	my ($session, $number) = @_;
-	my $won = 0;
-	my @mine = shuffle(1 .. $keys);
-	while (my @some = splice @mine, 0, 150)
-	{
-		my $values = join ', ', map { "('many$_', '$number', '$number', '$number')" } @some;
-		$won += $session->do("INSERT INTO marked VALUES $values ON CONFLICT DO NOTHING");
-	}
-	return ($won);
-});
-is(sum_of(0, @results), $keys, 'of batches with DO NOTHING each key is counted once');
-is($db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'many%'"), $keys, '... and is there');
-is(torn('many'), 0, '... as one session wrote it');
-is(sum0(map { $db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'many%' AND a = '$_'") == $results[ $_ - 1 ][0] ? 1 : 0 } 1 .. SESSIONS),
-	SESSIONS, '... and each session was told which were its own');
+	@results = in_sessions(sub {
+		my ($session, $number) = @_;
+		my $won = 0;
+		my @mine = shuffle(1 .. $keys);
+		while (my @some = splice @mine, 0, 150)
+		{
+			my $values = join ', ', map { "('many$_', '$number', '$number', '$number')" } @some;
+			$won += $session->do("INSERT INTO marked VALUES $values ON CONFLICT DO NOTHING");
+		}
+		return ($won);
+	});
+	is(sum_of(0, @results), $keys, 'of batches with DO NOTHING each key is counted once');
+	is($db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'many%'"), $keys, '... and is there');
+	is(torn('many'), 0, '... as one session wrote it');
+	my $own = "SELECT count(*) FROM marked WHERE k LIKE 'many%' AND a = \$1";
+	is(sum0(map { $db->selectrow_array($own, undef, $_) == $results[ $_ - 1 ][0] ? 1 : 0 } 1 .. SESSIONS),
+		SESSIONS, '... and each session was told which were its own');
+}
 
 # ---- what a failing statement says ----
 
+sub failures_write_nothing
+{
+	my @warnings;
+	local $SIG{__WARN__} = sub { push @warnings, join '', @_ };
+	local $db->{PrintWarn} = 1;
+	$db->do("INSERT INTO marked VALUES ('last', 'x', 'x', 'x')");
+	for my $case ([ '22012', "(1 / (4500 - i))::text FROM generate_series(1, 10000) AS i" ],
+		map { [ '23505', "'x' FROM generate_series(1, $_) AS i UNION ALL VALUES ('last', 'x')" ] } 500, 30000)
+	{
+		my ($state, $rest) = @$case;
+		is(sqlstate_of($db, sub { $db->do("INSERT INTO marked SELECT 'fail' || i, $rest") }), $state,
+			"a statement fails: $rest");
+		is($db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'fail%'"), 0, '... and has written nothing');
+	}
+	is("@warnings", '', '... so there is nothing to warn of');
+}
+
+sub failures_tell_what_stays
 {
 	my @warnings;
 	local $SIG{__WARN__} = sub { push @warnings, join '', @_ };
@@ -212,6 +262,7 @@ is(sum0(map { $db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'ma
 
 # ---- cancelled, failed, and what they leave ----
 
+sub leftovers
 {
 	my $pid = $db->{pg_pid};
 	sqlstate_of($db, sub { $db->do("INSERT INTO marked VALUES ('last', 'x', 'x', 'x')") });
@@ -236,11 +287,14 @@ is(sum0(map { $db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'ma
 
 # ---- a statement that reads what it writes to ----
 
+# so that most is read after the first rows could have been written
+$t->make_server($db, 'slow', fetch_bytes => '16kB', scan_window => 0);
+
+sub self_insert
 {
-	# so that most is read after the first rows could have been written
-	$t->make_server($db, 'slow', fetch_bytes => '16kB', scan_window => 0);
 	$db->do("CREATE FOREIGN TABLE selfish (k text OPTIONS (column ':key') COLLATE \"C\", a text) SERVER slow"
 		. " OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', key_prefix 'self', batch_size '10')");
+	$db->do("ALTER FOREIGN TABLE selfish OPTIONS (ADD $_ '$mode{$_}')") for keys %mode;
 	$db->do("INSERT INTO selfish SELECT lpad(i::text, 6, '0'), repeat('x', 100) FROM generate_series(1, 3000) AS i");
 	$db->do("SET work_mem = '64kB'");
 	is($db->do("INSERT INTO selfish SELECT k || '+', a FROM selfish"), 3000, 'a table is doubled by itself');
@@ -248,6 +302,28 @@ is(sum0(map { $db->selectrow_array("SELECT count(*) FROM marked WHERE k LIKE 'ma
 	$db->do('RESET work_mem');
 	is($db->selectrow_array('SELECT count(*) FROM selfish'), 12000, '... once');
 }
+
+subtest 'by default' => sub {
+	begin_mode('by_default');
+	rows_after_deletes();
+	cells_after_null();
+	same_keys();
+	failures_write_nothing();
+	leftovers();
+	self_insert();
+};
+
+# Here no row lock and no COMMIT stands between a statement and HBase.
+subtest 'in mode through' => sub {
+	begin_mode('through', write_mode => 'through');
+	rows_after_deletes();
+	cells_after_null();
+	blind_cells_after_null();
+	same_keys();
+	failures_tell_what_stays();
+	leftovers();
+	self_insert();
+};
 
 $db->disconnect;
 $t->finish;
