@@ -35,7 +35,7 @@ sub declare
 	$prefix++;
 	my $outcome = rows("DROP FOREIGN TABLE IF EXISTS t CASCADE; CREATE FOREIGN TABLE t ($key, e $type OPTIONS ($list),"
 		. " raw bytea OPTIONS (column 'e'), n int) SERVER hbase OPTIONS (table_name '$table', family '$family',"
-		. " key_prefix '$prefix:', write_mode 'transaction'" . ($options ? ", $options)" : ')') . '; SELECT');
+		. " key_prefix '$prefix:'" . ($options ? ", $options)" : ')') . '; SELECT');
 	$db->do('INSERT INTO t (k, raw) VALUES '
 		. join ', ', map { "('$_', '\\x" . unpack('H*', $cells[ $_ - 1 ]) . "')" } 1 .. @cells) if @cells;
 	return $outcome;
@@ -90,9 +90,9 @@ for (
 
 my @mixed = ("\0\0\0\0\7\2", "\0\0\0\0\x0C\4", "\0\0\0\0\x0D\4");
 declare("$int, framing 'confluent'", '', @mixed);
-like(messages_of($db, 'TABLE t'), qr/\AWARNING: .*IDs 7 and 12 as one(?!.*WARNING)/s, 'several IDs get one warning');
+like(rows('TABLE t'), qr/^22P03 .*IDs 7 and 12 as one HINT: .*"schema_id"/, 'several IDs are refused');
 declare("$int, framing 'confluent', schema_id '7, 12, 13, 1000000001'", '', @mixed);
-is(messages_of($db, 'TABLE t'), '', '... unless they are listed');
+is(messages_of($db, 'TABLE t') . rows(), '1 2 2', '... unless they are listed');
 
 # ---- several Avro schemas ----
 
@@ -269,9 +269,9 @@ like(read_cells($_->[0], $_->[1]), qr/^22P03 .*$_->[2]/, "refused: $_->[2]") for
 
 # ---- Protobuf messages of another type ----
 
-for ([ 'another wire type', bytes_field(1, 'a') . bytes_field(2, 'b'), 'Field "order_id"', 2 ],
-	[ '... in a nested message', bytes_field(6, number_field(2, 1)), 'Field "name"', 2 ],
-	[ '... in a timestamp', bytes_field(4, bytes_field(1, 'a')), 'Field "at"', 2 ],
+for ([ 'another wire type', bytes_field(1, 'a') . bytes_field(2, 'b'), 'field "order_id"', 2 ],
+	[ '... in a nested message', bytes_field(6, number_field(2, 1)), 'field "name"', 2 ],
+	[ '... in a timestamp', bytes_field(4, bytes_field(1, 'a')), 'field "at"', 2 ],
 	[ 'only unknown fields', number_field(99, 1), 'none of', 0 ],
 	[ 'a length prefix', varint(65) . number_field(1, 1 << 45) . bytes_field(2, 'a' x 55), 'its length', 0 ],
 	[ 'added fields', number_field(1, 1) . bytes_field(5, number_field(9, 1)) . number_field(99, 1), undef, 0 ],
@@ -280,6 +280,13 @@ for ([ 'another wire type', bytes_field(1, 'a') . bytes_field(2, 'b'), 'Field "o
 	my ($what, $cell, $detail, $bad) = @$_;
 	declare("jsonb $protobuf", '', '', $cell, $cell);
 	is(rows(q{SELECT bad FROM htable_check_table('t') WHERE column_name = 'e'}), $bad, "$what: $bad bad cells");
+	if ($bad)
+	{
+		like(rows('TABLE t'), qr/^22P03 .*$detail has another wire type.*key "\d+:2"/, '... which a scan refuses');
+		$db->do("ALTER FOREIGN TABLE t OPTIONS (on_bad_value 'null')");
+		is(rows('SELECT count(*), count(e) FROM t'), '3|1', '... or on_bad_value makes NULL');
+		next;
+	}
 	like(messages_of($db, 'TABLE t'),
 		$detail ? qr/\AWARNING: [^\n]*another type\n[^\n]*$detail(?!.*WARNING)/s : qr/\A\z/,
 		'... and ' . ($detail ? 'one' : 'no') . ' warning');

@@ -1,4 +1,4 @@
-# time_units.pl - times in microseconds or nanoseconds are read rightly with a format, and with a warning without one.
+# time_units.pl - times in microseconds or nanoseconds are read rightly with a format, and refused without one.
 # Each hint about them, and about thousands separators, gives a declaration that works.
 use strict;
 use warnings;
@@ -30,9 +30,15 @@ sub declare
 		. " CREATE FOREIGN TABLE t (k text, n int, v $read) $server" . ($options // '') . ')');
 }
 
-sub warnings_of { my ($sql) = @_; return scalar(() = messages_of($db, $sql) =~ /^WARNING.*after the year 9999/mg) }
+# Returns the levels of a statement's messages about the unit, and any other message in full.
+sub reports_of
+{
+	my ($sql) = @_;
+	return join ' ', map { /^(\w+):.*times after the year 9999/ ? $1 : $_ }
+		messages_of($db, $sql) =~ /^(?:WARNING|ERROR):.*/mg;
+}
 
-# Runs the statement in the hint of the warning, and returns the expression that then gives the time.
+# Runs the statement in the hint of the error, and returns the expression that then gives the time.
 sub follow_hint
 {
 	my $message = messages_of($db, 'TABLE t');
@@ -40,7 +46,7 @@ sub follow_hint
 	return $message =~ /(to_timestamp\(.*\))/ ? $1 : 'v';
 }
 
-# ---- warnings ----
+# ---- a finer unit than the declared one ----
 
 my ($stamp, $binary) = (q{OPTIONS (column ':timestamp')}, q{OPTIONS (encoding 'binary')});
 my $workers = join '', map {"SET LOCAL $_; "} 'parallel_setup_cost = 0', 'parallel_tuple_cost = 0',
@@ -52,25 +58,26 @@ for my $case ([ $stamp, 6, $stamp ], [ $stamp, 9, $stamp ], [ $binary, 6, $binar
 {
 	my ($written, $digits, $read) = @$case;
 	declare("bigint $written", NOON_S . '0' x $digits, "timestamptz $read", ", parallel_workers '2'");
-	is(warnings_of($_), 1, "$digits digits of a second with $read: one warning for $_")
+	is(reports_of($_) . ' ' . $db->state, 'ERROR 22008', "$digits digits of a second with $read: an error for $_")
 		for 'TABLE t', 'SELECT v FROM t LIMIT 1', 'SELECT count(*) FROM t WHERE v > now()',
-		'SELECT a.v, (SELECT max(v) FROM t WHERE n > a.n) FROM t a', "$workers SELECT max(v) FROM t", 'ANALYZE t',
-		"SELECT htable_check_table('t')";
-	is(warnings_of('SELECT n FROM t'), 0, '... and none if the column is not used');
+		'SELECT a.v, (SELECT max(v) FROM t WHERE n > a.n) FROM t a', "$workers SELECT max(v) FROM t";
+	is(reports_of($_), 'WARNING', "... one warning for $_") for 'ANALYZE t', "SELECT htable_check_table('t')";
+	is(reports_of('SELECT n FROM t'), '', '... and neither if the column is not used');
 	my $time = follow_hint();
-	is(outcome($db, "SELECT DISTINCT $time FROM t") . warnings_of('TABLE t'), NOON . 0, '... or after the hint');
+	is(outcome($db, "SELECT DISTINCT $time FROM t") . reports_of('TABLE t'), NOON, '... or after the hint');
 }
 for my $shape ('versions', 'row')
 {
 	declare("bigint $stamp", NOON_S . '000000', "timestamptz $stamp", ", shape '$shape'");
-	is(warnings_of('SELECT n FROM t WHERE v >= now()'), 1, "a time range in shape $shape warns");
+	is(reports_of('SELECT n FROM t WHERE v >= now()'), 'ERROR', "a time range in shape $shape is refused");
 }
 for my $ms (NOON_S * 1000, 253_402_318_799_000, '9223372036854775806')
 {
 	declare("bigint $stamp", $ms, "timestamptz $stamp");
-	is(warnings_of('TABLE t'), 0, "the timestamp $ms gives no warning");
+	is(reports_of('TABLE t'), '', "the timestamp $ms gives no message");
 	declare("bigint $binary", $ms, "timestamptz $binary");
-	is(warnings_of('TABLE t'), 0, '... nor does that value');
+	like(reports_of('TABLE t'), $ms < 1e18 ? qr/\A\z/ : qr/\AERROR: +timestamp out of range: $ms ms\z/,
+		'... nor does that value, if PostgreSQL has such a time');
 }
 
 # ---- nanoseconds ----
@@ -107,7 +114,8 @@ $lake->put('a.avro', "Obj\x01\x02\x16avro.schema" . pack('C2', 2 * length($schem
 $lake->declare(q{us timestamptz OPTIONS (format 'epoch_microseconds')}, "path 'a.avro'");
 is($lake->outcome, '1970-01-01 00:00:00.001+00', 'a plain long of Avro has the unit of the format');
 $lake->declare(q{us timestamptz OPTIONS (format 'epoch_milliseconds')}, "path 'a.csv'");
-is(warnings_of('TABLE arrived'), 1, 'a file with a finer unit gives one warning');
+like(messages_of($db, 'TABLE arrived'), qr/\AWARNING:[^\n]*after the year 9999(?!.*(?:WARNING|ERROR))/s,
+	'a file with a finer unit gives one warning');
 $lake->declare('us timestamptz', "path 'a.csv'");
 like($lake->outcome, qr/^22007 .*HINT: .*'epoch_microseconds'/, 'a number without a unit has a hint');
 $lake->declare(q{us int OPTIONS (format 'epoch_seconds')}, "path 'a.csv'");

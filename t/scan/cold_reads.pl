@@ -43,7 +43,7 @@ sub keys_read_by_scans
 	return (explain_values(join("\n", @$plan), 'HBase Filtered Ranges'))[0] // 0;
 }
 
-# The cells are old, and each row is updated once, since a recently written row gets a condition with a filter.
+# The cells are old, and COMMIT updates each row once, since it gives a recently written row a condition with a filter.
 my $at = q{at bigint OPTIONS (column ':timestamp')};
 my $docs = qq{a text, n int, c bigint OPTIONS (encoding 'binary'), body text OPTIONS (column 'd:body') NOT NULL, $at};
 declare('events', 'events', "n int, v text, $at");
@@ -60,13 +60,13 @@ blocks($_, "EXPLAIN TABLE moved; EXPLAIN TABLE $_") for qw(events docs);
 
 # ---- key lists, in a table of 2000 blocks ----
 
-my $transaction = q{SET LOCAL htable_fdw.write_mode = 'transaction';};
+my $through = q{SET LOCAL htable_fdw.write_mode = 'through';};
 my $absent = 'SELECT n FROM events WHERE k = ANY (keys(1, 19999, 32))';
 cmp_ok(blocks('events', $_), '<', 80, "uses Bloom filters: $_") for $absent,
 	'SELECT n FROM events WHERE k = ANY (keys(1, 19999, 80))',
 	'SELECT n FROM unnest(keys(1, 19999, 32)) AS k JOIN events USING (k)',
 	'INSERT INTO events SELECT unnest(keys(3, 19999, 32)), 1',
-	"$transaction INSERT INTO events SELECT unnest(keys(5, 19999, 32)), 1",
+	"$through INSERT INTO events SELECT unnest(keys(5, 19999, 32)), 1",
 	'SELECT * FROM events WHERE at > 2000';
 cmp_ok(blocks('events', "ALTER FOREIGN TABLE events OPTIONS (use_remote_estimate 'off'); $absent"), '>', 500,
 	'without an estimate, the same list is scanned');
@@ -86,13 +86,16 @@ cmp_ok(blocks('docs', $_), '<', 20, "omits the large values: $_") for
 	q{SELECT a, n FROM docs WHERE a = 's1'},
 	q{SELECT body FROM docs WHERE a = 's1'},
 	'SELECT count(*) FROM moved',
-	"UPDATE moved SET n = n + 1 WHERE $listed",
-	"UPDATE small SET a = 'x' WHERE $listed",
-	"$transaction UPDATE docs SET n = n + 1 WHERE k = ANY (keys(2, 170, 6)); SELECT sum(n) FROM docs",
-	"$transaction UPDATE docs SET a = 'y' WHERE k = ANY (keys(5, 170, 6))",
-	"$transaction UPDATE docs SET c = c + 1 WHERE k = ANY (keys(78, 170, 3))",
-	"$transaction INSERT INTO docs SELECT unnest(keys(3, 75, 3)) ON CONFLICT (k) DO UPDATE SET n = docs.n + 1",
-	q{DELETE FROM docs WHERE a = 's3'};
+	'UPDATE moved SET n = n + 1 WHERE k = ANY (keys(1, 170, 6))',
+	"UPDATE small SET a = 'x' WHERE k = ANY (keys(4, 170, 6))",
+	"$through UPDATE moved SET n = n + 1 WHERE $listed",
+	"$through UPDATE small SET a = 'z' WHERE $listed",
+	"UPDATE docs SET n = n + 1 WHERE k = ANY (keys(2, 170, 6)); SELECT sum(n) FROM docs",
+	"UPDATE docs SET a = 'y' WHERE k = ANY (keys(5, 170, 6))",
+	"UPDATE docs SET c = c + 1 WHERE k = ANY (keys(78, 170, 3))",
+	"INSERT INTO docs SELECT unnest(keys(3, 75, 3)) ON CONFLICT (k) DO UPDATE SET n = docs.n + 1",
+	q{DELETE FROM docs WHERE a = 's3'},
+	"$through DELETE FROM docs WHERE a = 's9'";
 cmp_ok(blocks('docs', "SET LOCAL htable_fdw.enable_projection = off; SELECT a, n FROM docs WHERE $listed"), '>', 40,
 	'without enable_projection, they are read');
 

@@ -53,7 +53,7 @@ my $plain = 'a text, n int, note text';
 my $map = q{m jsonb OPTIONS (column 'f:m*')};
 declare('loader', 'wide', qq{$plain, $map, at bigint OPTIONS (column ':timestamp')}, q{insert_mode 'upsert'});
 declare('plain', 'wide', $plain);
-declare('buffered', 'wide', $plain, q{write_mode 'transaction'});
+declare('through', 'wide', $plain, q{write_mode 'through'});
 declare('mapped', 'wide', "$plain, $map");
 $db->do(q{INSERT INTO loader SELECT 'r' || i, 'a', i, 'x',
 	(SELECT jsonb_object_agg('m' || j, lpad(j::text, 20, 'v')) FROM generate_series(10001, 15000) AS j), 1000
@@ -87,18 +87,19 @@ for my $sql (
 	ok($expected ne '' && rows($sql) eq $expected, "finds the same rows: $sql") or diag(rows($sql) . " / $expected");
 }
 
-$db->do(q{SELECT * FROM buffered WHERE k = 'r1'; SELECT * FROM plain WHERE k = 'r1'});
+$db->do(q{SELECT * FROM through WHERE k = 'r1'; SELECT * FROM plain WHERE k = 'r1'});
 SKIP:
 {
 	skip 'conditions have no filters before HBase 2.4', 1 if release_is_before('2.4');
 	cmp_ok(blocks($_), '<', 12, "seeks: $_") for q{UPDATE plain SET note = 'y' WHERE k = 'r2'},
-		q{UPDATE plain SET n = n + length(a) WHERE k = 'r3'}, q{UPDATE buffered SET n = n + 1 WHERE k = 'r4'};
+		q{UPDATE plain SET n = n + length(a) WHERE k = 'r3'}, q{UPDATE plain SET n = n + 1 WHERE k = 'r4'},
+		q{UPDATE through SET note = 'y' WHERE k = 'r5'}, q{UPDATE through SET n = n + length(a) WHERE k = 'r6'};
 	$db->do('ANALYZE mapped');
 	cmp_ok(blocks(q{UPDATE mapped SET n = n + length(a) WHERE k = 'r1'}), '<', 12, 'an UPDATE seeks past a large map');
 }
 $db->do($_) for q{UPDATE plain SET note = 'z' WHERE k IN ('absent', 'bare')}, 'BEGIN',
-	q{UPDATE buffered SET a = NULL, n = NULL, note = NULL WHERE k = 'r5'}, q{DELETE FROM buffered WHERE k = 'r6'};
-my $changed = q{SELECT * FROM buffered WHERE k IN ('absent', 'bare', 'r5', 'r6') ORDER BY k};
+	q{UPDATE plain SET a = NULL, n = NULL, note = NULL WHERE k = 'r5'}, q{DELETE FROM plain WHERE k = 'r6'};
+my $changed = q{SELECT * FROM plain WHERE k IN ('absent', 'bare', 'r5', 'r6') ORDER BY k};
 is(rows($changed), 'bare|-|-|z r5|-|-|-', 'a transaction sees its changes of wide rows');
 $db->do('COMMIT');
 is(rows($changed) . rows(q{SELECT k, m ->> 'm15000' FROM mapped WHERE k > 'r5'}) . rows(
