@@ -33,6 +33,12 @@ SQL
 sub missing_entries { return value($db, q{SELECT sum(bad) FROM htable_check_table('member')}) }
 sub tables_with { return outcome($db, "SELECT foreign_table::text FROM htable_indexes WHERE index_name = '$_[0]'") }
 
+sub index_definitions
+{
+	return value($db, q{SELECT quote_literal(option_value) FROM pg_foreign_table,}
+		. q{ pg_options_to_table(ftoptions) WHERE option_name = 'index_definitions'});
+}
+
 # Returns the statement that declares another foreign table on the rows of "member".
 sub declaration
 {
@@ -62,18 +68,23 @@ is(state_of($db, "SET LOCAL htable_fdw.write_mode = '$_'; INSERT INTO twin VALUE
 	"a second server cannot write in mode $_") for qw(through transaction bulk);
 is(state_of($db, qq{SELECT htable_alter_family('second', '$hbase{member}', 'alter', 'd', '{"TTL": 60}')}), '0A000',
 	'... nor set a TTL');
+my $restore = "$restoring; " . declaration('public.member', 'hbase', 'index_definitions ' . index_definitions());
+$db->do("BEGIN; DROP FOREIGN TABLE member; INSERT INTO twin VALUES (-1, 'm1'); $restore");
+like(messages_of($db, 'COMMIT') . $db->state, qr/cannot bypass the indexes.*0A000$/s,
+	'COMMIT refuses its changes that precede a restore of the indexes');
 my $drop = 'DROP INDEX by_n; ALTER TABLE member DROP CONSTRAINT by_mail';
 my $create = 'CREATE INDEX by_n ON member (n); ALTER TABLE member ADD CONSTRAINT by_mail UNIQUE ("eMail")';
 $db->do($drop);
-is(state_of($db, "SET LOCAL htable_fdw.write_mode = transaction; INSERT INTO twin VALUES (-1, 'm1'); $create"), '0A000',
-	'COMMIT refuses its changes that precede a build');
+is(state_of($db, "INSERT INTO twin VALUES (-1, 'm1'); $create"), '55006', 'a build cannot follow its changes');
 $db->do($_) for 'DROP FOREIGN TABLE twin', "BEGIN; $create";
 $other->do(declaration('twin', 'second') . '; INSERT INTO twin VALUES (-1)');
 is(state_of($db, 'COMMIT'), '0A000', 'a build fails if a writer has been declared meanwhile');
 is(after_waiting_for('INSERT INTO twin VALUES (-2)', $create) . missing_entries(), 0, 'a build waits for its writes');
+$db->do($drop);
+is(after_waiting_for('SET LOCAL htable_fdw.write_mode = through; INSERT INTO twin VALUES (-6)', $create)
+	. missing_entries(), 0, '... also in mode through');
 
-my $definitions = value($db, q{SELECT quote_literal(option_value) FROM pg_foreign_table,}
-	. q{ pg_options_to_table(ftoptions) WHERE option_name = 'index_definitions'});
+my $definitions = index_definitions();
 $db->do('DROP FOREIGN TABLE twin');
 for ([ copied => $definitions ], [ invented => $definitions =~ s/"id": "\K\w{8}/00000000/gr ])
 {
@@ -99,7 +110,9 @@ $db->do('UPDATE member SET rank = rank; ALTER TABLE member ALTER rank DROP NOT N
 is(missing_entries(), 0, 'DROP NOT NULL between two writes loses no entry');
 $db->do('ALTER TABLE member DROP rank');
 
-my $redeclare = 'DROP FOREIGN TABLE member; ' . declaration('member', 'hbase') . q{; INSERT INTO member VALUES (-3)};
+# These writes are buffered although their table has mode through.
+my $redeclare = 'DROP FOREIGN TABLE member; ' . declaration('member', 'hbase', q{write_mode 'through'})
+	. '; INSERT INTO member VALUES (-3)';
 for ([ ROLLBACK => "$redeclare; ROLLBACK" ], [ 'ROLLBACK TO' => "SAVEPOINT s; $redeclare; ROLLBACK TO s; COMMIT" ])
 {
 	my $fresh = $t->connect;

@@ -113,17 +113,25 @@ sub only_foreign
 	return $has_run_ddl = 1;
 }
 
+# While the first server has uncommitted changes, the second cannot even read.  A transaction without an ID has none.
+sub refusal_of_second_server
+{
+	return 'SQLSTATE 0A000' if !$local->selectrow_array('SELECT pg_current_xact_id_if_assigned()');
+	my $state = state_of($foreign, 'SAVEPOINT probe; SELECT FROM second LIMIT 0');
+	$foreign->do('ROLLBACK TO probe');
+	return $state eq '55006' ? 'SQLSTATE 55006' : 'SQLSTATE 0A000';
+}
+
 sub attempt_to_bypass_indexes
 {
 	my $mode = pick(qw(through transaction));
 	$foreign->do("SAVEPOINT bypass; SET LOCAL htable_fdw.write_mode = $mode");
 	my $write = write_of_second_table();
-	# Whatever the indexes are, the second server is refused while the first has uncommitted changes.
-	my $has_changes = state_of($foreign, 'SAVEPOINT probe; SELECT FROM second LIMIT 0') eq '55006';
-	$foreign->do('ROLLBACK TO probe');
-	$seen{bypass}++ if !$has_changes;
-	only_foreign(chance(0.5) ? ($write, $has_changes ? 'SQLSTATE 55006' : 'SQLSTATE 0A000') :
-		("$drop; $redeclaration; $write; SELECT 1", 1));
+	# The redeclared table has the first server, so it may write beside that server's uncommitted changes.
+	my ($sql, $expected) = chance(0.5) ? ($write, refusal_of_second_server()) :
+		("$drop; $redeclaration; $write; SELECT 1", 1);
+	only_foreign($sql, $expected);
+	$seen{"bypass: $expected"}++;
 	return $foreign->do('ROLLBACK TO bypass; RELEASE bypass');
 }
 
@@ -242,7 +250,9 @@ for my $layout ('plain', 'salted', 'parent', 'packed')
 cmp_ok($seen{index}, '>', $transactions / 20, 'queries have used the indexes');
 cmp_ok($seen{'SQLSTATE 23505'}, '>', $transactions / 20, 'writes have met duplicates');
 ok($seen{'old rows'} && $seen{'old 40001'}, 'old snapshots have met changed rows') if $ENV{HTABLE_TEST_MVCC};
-ok($seen{bypass} && $seen{second}, 'the second server has been refused, and has written');
+ok($seen{'bypass: SQLSTATE 0A000'}, 'the second server has been refused because of the indexes');
+ok($seen{second}, '... and has written without them');
+ok($seen{'bypass: 1'}, 'a redeclared table has written');
 note explain \%seen;
 $_->disconnect for $local, $foreign;
 done_testing();

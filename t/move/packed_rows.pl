@@ -162,6 +162,8 @@ is(state_of($db, "$bulk (4, 'Ulysses')") . outcome($db, 'SELECT * FROM book WHER
 	'a bulk load may omit columns of new rows');
 is(state_of($db, "$bulk (1, 'lost')") . outcome($db, 'SELECT price FROM book WHERE id = 1'), '0A0001.50',
 	'... but loses no value of existing ones');
+$db->do("SELECT htable_alter_family('hbase', '" . stored('book')
+	. q{', 'alter', 'd', '{"VERSIONS": 2147483647, "KEEP_DELETED_CELLS": "TRUE"}')});
 my $past = outcome($db, q{SELECT now() + '10 ms' FROM pg_sleep(0.02)});
 $db->do(q{SET client_min_messages = error; UPDATE book SET sold = 8 WHERE id = 1});
 is(tried("SET LOCAL htable_fdw.as_of = '$past'; SELECT id FROM book WHERE sold IS NULL"), '1; 4',

@@ -311,7 +311,7 @@ subtest 'a write to a table without mvcc is refused, unless its options accept t
 
 subtest 'a COMMIT that is still sending its rows counts as committed' => sub {
 	my $gate = HTableGate->for_sandbox;
-	$t->make_server($admin, 'gated', hosts => $gate->hosts, move_layout => 'packed');
+	$t->make_server($admin, 'gated', hosts => $gate->hosts, move_layout => 'packed', mvcc => 'off');
 	$admin->do('CREATE TABLE control AS SELECT 1 AS day; CREATE TABLE receipt (day int);'
 		. ' CREATE TABLE audit (id int PRIMARY KEY, note text)');
 	$gate->watch(qw(Multi Mutate));

@@ -19,7 +19,7 @@ $gate->watch('Multi');
 $t->htool("create\t$table\tcf");
 $t->make_server($db, 'gated', hosts => $gate->hosts);
 $db->do(qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C", n bigint OPTIONS (encoding 'binary'))}
-	. " SERVER $_ OPTIONS (table_name '$table', family 'cf')") for qw(hbase gated);
+	. " SERVER $_ OPTIONS (table_name '$table', family 'cf', write_mode 'through')") for qw(hbase gated);
 $db->do('SET client_min_messages = warning; CREATE TABLE returned (value text)');
 my $key = 'counter0';
 

@@ -18,6 +18,7 @@ my $pg = HTableSkewed->new(session_preload_libraries => 'htable_fdw');
 my %table = map { $_ => $t->table($_) } qw(exclusive shared);
 my $columns = q{k text OPTIONS (column ':key'), n int, m int};
 my $through = 'SET LOCAL htable_fdw.write_mode = through;';
+my $upserts_through = q{write_mode 'through', insert_mode 'upsert'};
 my $rows = 0;
 $t->htool(map { "create\t$_\tcf,KEEP_DELETED_CELLS=TRUE" } values %table);
 $pg->start(900);
@@ -25,12 +26,11 @@ my $db = $pg->session;
 $db->do('CREATE EXTENSION htable_fdw');
 $t->make_server($db, 'hbase');
 $db->do("CREATE FOREIGN TABLE $_->[0] SERVER hbase OPTIONS (table_name '$table{$_->[1]}', family 'cf', $_->[2])")
-	for [ "t ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive',
-		"write_mode 'transaction', exclusive 'on'" ],
-	[ "other ($columns)", 'exclusive', "insert_mode 'upsert'" ],
+	for [ "t ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive', "exclusive 'on'" ],
+	[ "other ($columns)", 'exclusive', $upserts_through ],
 	[ "versions ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive',
-		"insert_mode 'upsert', shape 'versions'" ],
-	[ "shared ($columns)", 'shared', "insert_mode 'upsert'" ];
+		"$upserts_through, shape 'versions'" ],
+	[ "shared ($columns)", 'shared', $upserts_through ];
 
 my $insert = "INSERT INTO t VALUES ('#', 1, 1)";
 my @histories = ([$insert], [ $insert, "DELETE FROM t WHERE k = '#'" ], ["$through $insert"],
