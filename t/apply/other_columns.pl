@@ -53,10 +53,10 @@ for my $kind (qw(plain atomic))
 		$kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
 	$db->do("CREATE FOREIGN TABLE $_->[0] ($_->[1]) SERVER $_->[2] OPTIONS ($options, $_->[3])") for
 		[ 't', "$columns, $time", 'gated', "row_marker 'cf:_', write_mode 'transaction'" ],
-		[ 'through', "$columns, $time", 'gated', "row_marker 'cf:_'" ],
+		[ 'through', "$columns, $time", 'gated', "row_marker 'cf:_', write_mode 'through'" ],
 		[ 'seen', $columns, 'hbase', "row_marker 'cf:_'" ],
 		[ 'stream', "$key, $time, other text, m9 text, n int, a text", 'hbase',
-			"row_marker 'cf:_', insert_mode 'upsert'" ],
+			"row_marker 'cf:_', insert_mode 'upsert', write_mode 'through'" ],
 		[ 'history', "$key, $time, n int, a text, b text", 'hbase', "shape 'versions'" ];
 
 	my $neighbor = q{SELECT pg_sleep(0.002); INSERT INTO stream (k, other) VALUES ('@', random())};

@@ -122,7 +122,7 @@ is(outcome($db, "SELECT count($_) FROM raw"), outcome($db, 'SELECT count(length(
 
 $db->do('RESET ALL; SET client_min_messages = error');
 my $few = qq{$key DEFAULT 'a', n int, s text OPTIONS (null 'null')};
-for my $options ("write_mode 'bulk'", "insert_mode 'upsert'")
+for my $options ("write_mode 'bulk'", "insert_mode 'upsert'", "insert_mode 'upsert', write_mode 'through'")
 {
 	$prefix++;
 	declare('typed', "$few, v text DEFAULT 'x'", "null '', $options");

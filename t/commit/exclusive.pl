@@ -119,8 +119,8 @@ for my $kind (qw(plain atomic))
 	$db->do('DROP TABLE IF EXISTS parent');
 	declare($db, @$_) for [ t => gated => $exclusive ], [ part => gated => $exclusive ],
 		[ direct => hbase => $exclusive ], [ spelled => spelled => $exclusive ],
-		[ shared => hbase => "write_mode 'transaction'" ], [ through => hbase => "exclusive 'true'" ],
-		[ loaded => hbase => "write_mode 'bulk'" ],
+		[ shared => hbase => "write_mode 'transaction'" ], [ loaded => hbase => "write_mode 'bulk'" ],
+		[ through => hbase => "write_mode 'through', exclusive 'true'" ],
 		[ history => hbase => "$exclusive, shape 'versions'", q{, at bigint OPTIONS (column ':timestamp')} ];
 	declare($neighbor, shared => hbase => "write_mode 'transaction'");
 	begin_case();
@@ -185,7 +185,8 @@ for my $writer (release_is_before('2.3') ? () : qw(through spelled))
 
 begin_case();
 run(q{BEGIN; INSERT INTO t VALUES ('@c', 3)});
-declare($other, timed => hbase => "insert_mode 'upsert'", q{, at bigint OPTIONS (column ':timestamp')});
+declare($other, timed => hbase => "write_mode 'through', insert_mode 'upsert'",
+	q{, at bigint OPTIONS (column ':timestamp')});
 $other->do(sql($_)) for "INSERT INTO timed VALUES ('\@c', 0, NULL, $future)", q{DELETE FROM through WHERE k = '@c'};
 is(run('COMMIT') . rows(), 'a,1,old; b,1,old; c,3,NULL', 'no delete marker of mode through hides a single new row');
 
@@ -268,15 +269,16 @@ is(explained('shared'), 'transaction', '... and nothing without it');
 like(explained('through'), qr/^through: The write mode is not/, 'it needs mode transaction');
 like(explained('history'), qr/^transaction: .*shape "row"/, '... and shape row');
 
-for ([ q{INSERT INTO part_shared VALUES ('@c')}, 'without the option' ],
-	[ q{INSERT INTO direct VALUES ('@c')}, 'through another foreign server' ])
+if (!release_is_before('2.3'))
 {
-	next if release_is_before('2.3');
 	declare($db, part_shared => gated => "write_mode 'transaction'");
 	begin_case();
-	like(join(' ', run("$add; $_->[0]")), qr/^ r+c$/,
-		"a table that the transaction also writes $_->[1] gets conditions");
+	like(join(' ', run("$add; INSERT INTO part_shared VALUES ('\@c')")), qr/^ r+c$/,
+		'a table that the transaction also writes without the option gets conditions');
 }
+begin_case();
+like(join(' ', run("$add; INSERT INTO direct VALUES ('\@c')"), rows()), qr/^55006 r+ a,1,old; b,1,old$/,
+	'a transaction cannot write the table through a second foreign server');
 
 begin_case();
 run("BEGIN; $add");

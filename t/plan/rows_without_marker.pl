@@ -128,8 +128,9 @@ for my $town (qw(f w))
 		like(messages_of($db, 'ANALYZE t'), qr/contradict.*Set "trust_row_marker" to off/s, '... and ANALYZE warn');
 
 		declare($town, $ttl);
-		same("$name: writes find all rows", @changes[ 0 .. 3 ]);
-		$db->do(q{ALTER FOREIGN TABLE t OPTIONS (ADD write_mode 'transaction'); ANALYZE t; BEGIN});
+		$db->do('SET htable_fdw.write_mode = through');
+		same("$name: writes of mode through find all rows", @changes[ 0 .. 3 ]);
+		$db->do('RESET htable_fdw.write_mode; ANALYZE t; BEGIN');
 		same('... also in a transaction', @changes[ 4 .. $#changes ], $upsert, @queries);
 		$db->do('COMMIT');
 		same('... and store the same rows', 'TABLE @');

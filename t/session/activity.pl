@@ -47,19 +47,23 @@ sub of_hbase
 
 # ---- a known load ----
 
-my (undef, $writes) = of_hbase();
-$db->do('SELECT htable_stat_reset()');
-$db->do('INSERT INTO rows SELECT i, i, repeat($1, i % 50) FROM generate_series(1, ' . ROWS . ') AS i', undef, 'x');
-is(counted($db)->{rows_written}, ROWS, 'rows written are counted');
-my ($reads, $written) = of_hbase();
-is($written - $writes, ROWS, '... as HBase counts them');
+for my $mode (qw(through transaction))
+{
+	my (undef, $writes) = of_hbase();
+	$db->do('SELECT htable_stat_reset()');
+	$db->do("SET LOCAL htable_fdw.write_mode = $mode;"
+		. " INSERT INTO rows SELECT i, i, repeat('x', i % 50) FROM generate_series(1, " . ROWS . ') AS i');
+	is(counted($db)->{rows_written}, ROWS, "rows written in mode $mode are counted");
+	my (undef, $written) = of_hbase();
+	is($written - $writes, ROWS, '... as HBase counts them');
+}
 
 my @queries = ('SELECT * FROM rows', "SELECT * FROM rows WHERE id = '77'",
 	"SELECT * FROM rows WHERE id = ANY ('{1,2,3,4,5}')",
 	'SELECT t FROM rows WHERE n % 2 = 0', "SELECT * FROM rows WHERE id BETWEEN '3' AND '4'");
 $db->do('ANALYZE rows');		# Otherwise planning asks for region sizes, which EXPLAIN does not count.
 $db->selectall_arrayref($_) for @queries;
-($reads) = of_hbase();
+my ($reads) = of_hbase();
 $db->do('SELECT htable_stat_reset()');
 my %explained = map { $_ => 0 } 'RPCs', 'Rows', 'Bytes', 'Retries';
 for my $query (@queries)

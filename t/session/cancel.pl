@@ -88,7 +88,8 @@ $declare->('sized', 'hbase');
 for my $mode ('insert', 'upsert')
 {
 	$control->do("CREATE FOREIGN TABLE written_by_$mode (k text OPTIONS (column ':key') COLLATE \"C\", v text)"
-		. " SERVER small_answers OPTIONS (table_name '$written', family 'a', row_marker 'a:_', insert_mode '$mode')");
+		. " SERVER small_answers OPTIONS (table_name '$written', family 'a', row_marker 'a:_', insert_mode '$mode',"
+		. " write_mode 'through')");
 }
 $declare->('on_mute_zookeeper', 'mute_zookeeper');
 $declare->('on_mute_bootstrap', 'mute_bootstrap');

@@ -503,11 +503,17 @@ sub count_in_sessions
 my $counters = $t->table('counters');
 $t->htool("create\t$counters\tcf,VERSIONS=1");
 $db->do("CREATE FOREIGN TABLE counters (k text OPTIONS (column ':key') COLLATE \"C\", n int8 OPTIONS (encoding 'binary')) SERVER hbase OPTIONS (table_name '$counters', family 'cf')");
-$db->do("INSERT INTO counters VALUES ('increment', 0), ('compare', 0)");
-count_in_sessions('Increment', 'SET htable_fdw.enable_increment = on', "UPDATE counters SET n = n + 1 WHERE k = 'increment'");
-count_in_sessions('compare and retry', 'SET htable_fdw.enable_increment = off', "UPDATE counters SET n = n + 1 WHERE k = 'compare'");
+my %ways = (
+	Increment => 'SET htable_fdw.write_mode = through; SET htable_fdw.enable_increment = on',
+	'compare and retry' => 'SET htable_fdw.write_mode = through; SET htable_fdw.enable_increment = off',
+	'row locks' => 'SET htable_fdw.write_mode = transaction');
+for my $way (sort keys %ways)
+{
+	$db->do("INSERT INTO counters VALUES ('$way', 0)");
+	count_in_sessions($way, $ways{$way}, "UPDATE counters SET n = n + 1 WHERE k = '$way'");
+}
 is_deeply($db->selectall_arrayref('SELECT k, n FROM counters ORDER BY k'),
-	[ [ 'compare', 4 * $counts ], [ 'increment', 4 * $counts ] ], 'four sessions that add lose nothing');
+	[ map { [ $_, 4 * $counts ] } sort keys %ways ], 'four sessions that add lose nothing');
 
 # ---- a value that goes and comes in one millisecond ----
 

@@ -1,4 +1,4 @@
-# unanswered.pl - an INSERT that HBase does not answer says whether its row may be written.
+# unanswered.pl - an INSERT of mode "through" that HBase does not answer says whether its row may be written.
 #
 # HBase is suspended while a row is in flight, so the client cannot know whether the row will be written.
 use strict;
@@ -16,7 +16,7 @@ my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf");
 
-$t->make_server($db, 'hasty', rpc_timeout => '500ms', operation_timeout => '2s');
+$t->make_server($db, 'hasty', rpc_timeout => '500ms', operation_timeout => '2s', write_mode => 'through');
 foreach my $mode ('insert', 'upsert')
 {
 	$db->do("CREATE FOREIGN TABLE by_$mode (k text OPTIONS (column ':key') COLLATE \"C\", a text) SERVER hasty"

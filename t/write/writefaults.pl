@@ -5,6 +5,7 @@
 # and the session goes on.
 #
 # The server is regionclient/tests/liar.c, which takes what is written (fake_write.c).
+# The mode is "through"; t/commit/commitfaults.pl tests the faults of COMMIT.
 use strict;
 use warnings;
 
@@ -30,7 +31,8 @@ my $real = $t->table('real');
 $t->htool("create\t$real\tf", map { put($real, "k$_", 'f', 'q', "v$_") } 1 .. 3);
 $control->do("CREATE FOREIGN TABLE real_table (k text OPTIONS (column ':key') COLLATE \"C\", q text)"
 	. " SERVER hbase OPTIONS (table_name '$real', family 'f')");
-$liar->server($control, 'fake', operation_timeout => LIMIT_MS . 'ms', rpc_timeout => '800ms');
+$liar->server($control, 'fake', operation_timeout => LIMIT_MS . 'ms', rpc_timeout => '800ms',
+	write_mode => 'through');
 
 # Foreign tables of the liar's table.
 sub declare
