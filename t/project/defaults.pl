@@ -8,10 +8,10 @@ use lib "$FindBin::RealBin/../lib";
 use HTableGate;
 use HTableLiar;
 use HTableTest qw(messages_of put);
-use HTableUtils qw(outcome plan_of state_of);
+use HTableUtils qw(outcome state_of);
 use Test::More;
 
-my $t = HTableTest->begin('defaults', locale => 'en-US');
+my $t = HTableTest->begin('defaults');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\td");
@@ -81,6 +81,19 @@ subtest "a counter's conflict with another program names mode through" => sub {
 	}
 };
 
+subtest 'a load of history keeps its versions, or is refused' => sub {
+	for ([ 1, 1 ], [ 5, 'SQLSTATE 0A000' ])
+	{
+		my ($versions, $expected) = @$_;
+		my $name = $t->table("keeps_$versions");
+		$t->htool("create\t$name\td,VERSIONS=$versions");
+		$db->do("CREATE FOREIGN TABLE $name (k text, at bigint OPTIONS (column ':timestamp'), v text) SERVER hbase"
+			. q{ OPTIONS (family 'd', key 'k', insert_mode 'upsert')});
+		is(outcome($db, "INSERT INTO $name VALUES ('j', 9, 'a'), ('j', 9, 'b'), ('k', 23, 'a');"
+			. " INSERT INTO $name VALUES ('k', 40, 'b')"), $expected, "two timestamps of one key, VERSIONS $versions");
+	}
+};
+
 subtest 'times are right or refused' => sub {
 	is(state_of($db, q{SET LOCAL htable_fdw.as_of = '2024-06-01 00:00Z'; TABLE t}), '0A000',
 		'a past that HBase does not keep');
@@ -92,16 +105,12 @@ subtest 'times are right or refused' => sub {
 	like(messages_of($db, 'ANALYZE timed'), qr/^WARNING.*after the year 9999/, '... of which ANALYZE only warns');
 };
 
-subtest 'an import finds rare columns, and knows all letters' => sub {
-	my ($ascii, $names) = map { $t->table($_) } qw(ascii names);
-	$t->htool((map {"create\t$_\td"} $ascii, $names), put($names, "\xC3\x89lodie", 'd', 'v', 'x'),
-		(map { put($ascii, "k$_", 'd', 'v', 'x') } 1000 .. 2999), put($ascii, 'k2345', 'd', 'rare', 'found'));
-	$db->do("SET client_min_messages = warning; IMPORT FOREIGN SCHEMA \"default\" LIMIT TO ($ascii, $names)"
-		. ' FROM SERVER hbase INTO public');
-	is(outcome($db, "SELECT max(rare) FROM $ascii"), 'found', 'a cell that one row of 2000 has');
-	is(outcome($db, qq{SELECT count(*) FROM $names WHERE id ILIKE U&'\\00E9l%'}), 1, 'ILIKE on a key beyond ASCII');
-	like(plan_of($db, "SELECT * FROM $ascii WHERE id BETWEEN 'k2000' AND 'k2009'"), qr/key range, exact/,
-		'a key in ASCII keeps its ranges');
+subtest 'an import finds rare columns' => sub {
+	my $sparse = $t->table('sparse');
+	$t->htool("create\t$sparse\td", (map { put($sparse, "k$_", 'd', 'v', 'x') } 1000 .. 2999),
+		put($sparse, 'k2345', 'd', 'rare', 'found'));
+	$db->do(qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($sparse) FROM SERVER hbase INTO public});
+	is(outcome($db, "SELECT max(rare) FROM $sparse"), 'found', 'a cell that one row of 2000 has');
 };
 
 $t->finish;

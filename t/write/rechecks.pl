@@ -177,6 +177,7 @@ is(race(far => @pruned), race(near => @pruned), "a recheck does not prune its ro
 
 # ---- conflicts that remain ----
 
+$t->connect->do(q{ALTER SERVER hbase OPTIONS (ADD mvcc 'off')});
 like(race(far => 'plain', $_, $double, [$add]), qr/SQLSTATE 40001/, "the conflict remains after $_")
 	for 'SET LOCAL htable_fdw.enable_recheck = off',
 	map { "SET TRANSACTION ISOLATION LEVEL $_" } 'REPEATABLE READ', 'SERIALIZABLE';
