@@ -27,6 +27,9 @@
 /* Time limit for the master to tell its release. */
 #define RELEASE_TIMEOUT_MS			1000
 
+/* Time limit for hbase:meta to confirm an answer about labels. */
+#define RENEWAL_TIMEOUT_MS			1000
+
 /* Number of answers that are shared. */
 #define SHARED_ANSWERS				32
 
@@ -112,10 +115,11 @@ typedef struct ClusterAnswerEntry
 	ClusterAnswer answer;
 } ClusterAnswerEntry;
 
-/* Returns the session's answer to a question, or another session's, or else calls `ask`. */
+/* Returns the session's answer to a question, or another session's, or else calls `ask` with the expired one. */
 static bool
 answer_for_cluster(HtableConnection *connection, const char *question, int yes_ttl_ms,
-				   bool (*ask) (HtableConnection *connection, const void *arg), const void *arg)
+				   bool (*ask) (HtableConnection *connection, const void *arg, const ClusterAnswer *last),
+				   const void *arg)
 {
 	static HtableShared shared = {"htable_fdw_features", SHARED_ANSWERS, sizeof(ClusterAnswer)};
 	ClusterAnswer *answer = &((ClusterAnswerEntry *) htable_cache_enter(connection, HTABLE_CACHE_FEATURES, question,
@@ -131,7 +135,7 @@ answer_for_cluster(HtableConnection *connection, const char *question, int yes_t
 		(void) htable_shared_look(&shared, key, 0, answer, &(uint64) {0});
 	if (htable_session_now(connection) < answer->until)
 		return answer->is_yes;
-	answer->is_yes = ask(connection, arg);
+	answer->is_yes = ask(connection, arg, answer);
 	answer->until = htable_session_now(connection) + (answer->is_yes ? yes_ttl_ms : NEGATIVE_ANSWER_TTL_MS);
 	if (key != NULL)
 		htable_shared_publish(&shared, key, answer, sizeof(*answer), &(uint64) {0});
@@ -145,7 +149,7 @@ ask_if_expired_cells_are_omitted(rc_admin *admin, rc_bytes name, void *omits, rc
 }
 
 static bool
-master_omits_expired_cells(HtableConnection *connection, const void *unused)
+master_omits_expired_cells(HtableConnection *connection, const void *unused, const ClusterAnswer *last)
 {
 	bool		omits = false;
 
@@ -161,7 +165,7 @@ htable_raw_reads_omit_expired_cells(HtableConnection *connection)
 }
 
 static bool
-server_of_read_is_new_enough(HtableConnection *connection, const void *arg)
+server_of_read_is_new_enough(HtableConnection *connection, const void *arg, const ClusterAnswer *last)
 {
 	const rc_read *read = arg;
 
@@ -176,17 +180,20 @@ htable_cluster_compares_positions(HtableConnection *connection, const char *tabl
 	return answer_for_cluster(connection, "positions", COMPARES_POSITIONS_TTL_MS, server_of_read_is_new_enough, &read);
 }
 
-/* The table outlasts the coprocessor that has made it.  But without it, a cluster needs no answer of its master. */
+/*
+ * The table outlasts the coprocessor that has made it.  But without it, a cluster needs no answer of its master.  While
+ * hbase:meta is unavailable, sessions that know their regions go on with the last answer.
+ */
 static bool
-lacks_visibility_labels(HtableConnection *connection, const void *table_name)
+lacks_visibility_labels(HtableConnection *connection, const void *table_name, const ClusterAnswer *last)
 {
 	rc_error	err;
 
-	if (htable_locate_table(connection, LABELS_TABLE, NULL, &err))
+	if (htable_locate_table(connection, LABELS_TABLE, last->until != 0 ? RENEWAL_TIMEOUT_MS : 0, NULL, &err))
 		return !htable_cluster_may_hide_cells(connection, htable_session_connect_timeout(connection));
-	if (err.status != RC_TABLE_MISSING)
+	if (err.status != RC_TABLE_MISSING && last->until == 0)
 		htable_raise(connection, table_name, &err);
-	return true;
+	return err.status == RC_TABLE_MISSING || last->is_yes;
 }
 
 bool

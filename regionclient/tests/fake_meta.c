@@ -50,6 +50,13 @@ meta_key(const ProtobufCBinaryData *row)
 	return rc_bytes_of(row->data + 2, end > 2 ? end - 3 : 0);
 }
 
+/* Does the request concern one of HBase's own tables, such as hbase:labels?  The fake has none. */
+static bool
+names_system_table(const ProtobufCBinaryData *row)
+{
+	return row->len > strlen("hbase:") && memcmp(row->data, "hbase:", strlen("hbase:")) == 0;
+}
+
 /* Does the region come at or after the start of the scan? */
 static bool
 meta_wanted(const Htable__Wire__Scan *scan, const fake_region *r)
@@ -58,7 +65,7 @@ meta_wanted(const Htable__Wire__Scan *scan, const fake_region *r)
 	rc_bytes	key;
 	int			cmp;
 
-	if (r->hidden)
+	if (r->hidden || names_system_table(&scan->start_row))
 		return false;
 	if (!scan->include_start_row)
 		return rc_bytes_compare(rc_bytes_cstr(r->name), start) * (scan->reversed ? -1 : 1) > 0;
@@ -152,6 +159,7 @@ fake_serve_meta_scan(fake_server *server, fake_request *request)
 void
 fake_serve_meta_state(fake_server *server, fake_request *request)
 {
+	bool		exists = server->table_state >= 0 && !names_system_table(&request->get->get->row);
 	uint8_t		state[2] = {0x08, (uint8_t) server->table_state};
 	rc_buf		message;
 	rc_buf		cells;
@@ -160,9 +168,9 @@ fake_serve_meta_state(fake_server *server, fake_request *request)
 		return;
 	fake_buf(&message);
 	fake_buf(&cells);
-	if (server->table_state >= 0)
+	if (exists)
 		fake_put_cell(&cells, "t", "table", "state", state, 2);
-	fake_put_result(&message, 1, server->table_state >= 0);
+	fake_put_result(&message, 1, exists);
 	fake_reply(request, &message, &cells);
 	rc_buf_free(&message);
 	rc_buf_free(&cells);
