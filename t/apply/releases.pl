@@ -26,9 +26,7 @@ my %tables = (through => [ through => 'off' ], waiting => [ transaction => 'off'
 	weak_through => [ through => 'on' ], weak_waiting => [ transaction => 'on' ]);
 for my $name (sort keys %tables)
 {
-	# The fake hbase:meta answers with the regions of "t" whichever table is sought, also for hbase:labels.
-	$liar->server($db, "${name}_server", write_mode => $tables{$name}[0], weak_write_check => $tables{$name}[1],
-		visibility_labels => 'none');
+	$liar->server($db, "${name}_server", write_mode => $tables{$name}[0], weak_write_check => $tables{$name}[1]);
 	$db->do("CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE \"C\", q text, n bigint OPTIONS"
 		. " (encoding 'binary'), z text) SERVER ${name}_server OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
 }

@@ -30,6 +30,7 @@ note("seed $seed");
 
 my $t = HTableTest->begin('combinations');
 my %db = make_twins($t, 'tap_judge', 'PRIMARY KEY');
+$t->connect->do(q{ALTER SERVER hbase OPTIONS (ADD mvcc 'off')});    # Some transactions are SERIALIZABLE.
 my ($near, $far) = @db{qw(near far)};
 my $control = $t->connect;
 

@@ -23,9 +23,7 @@ use constant { MAX_WRITES_PER_ROW => 1, CANCEL_AFTER_S => 0.5 };
 my $t = HTableTest->begin('commitfaults');
 my $db = $t->connect;
 my $liar = HTableLiar->new($t);
-# The fake hbase:meta answers with the regions of "t" whichever table is sought, also for hbase:labels.
-$liar->server($db, 'fake', operation_timeout => OPERATION_TIMEOUT_MS . 'ms', rpc_timeout => '250ms',
-	visibility_labels => 'none');
+$liar->server($db, 'fake', operation_timeout => OPERATION_TIMEOUT_MS . 'ms', rpc_timeout => '250ms');
 $db->do("CREATE FOREIGN TABLE exact (k text OPTIONS (column ':key') COLLATE \"C\", q text,"
 	. " n bigint OPTIONS (encoding 'binary')) SERVER fake OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
 

@@ -130,6 +130,7 @@ alike('... and when that is gone', 'SELECT count(*), max(n), min(id) FROM one');
 
 {
 	my %other = map { $_ => $t->connect } qw(near far);
+	$other{far}->do(q{ALTER SERVER hbase OPTIONS (ADD mvcc 'off')});
 	for my $schema (qw(near far))
 	{
 		$other{$schema}->do("SET search_path = $schema");

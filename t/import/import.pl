@@ -63,6 +63,14 @@ is($db->selectrow_array('SELECT lower FROM names'), 'lower', "the catalogue is f
 $db->do("IMPORT FOREIGN SCHEMA $_ FROM SERVER $HTableTest::SERVER INTO public OPTIONS (case 'lower', source 'phoenix')")
 	for 'regress EXCEPT (names, "NAMES")', 'regress_mapped', '"default"';
 
+# An import skips this table, whose TTL is a condition.
+$db->do(<<"SQL");
+CREATE FOREIGN TABLE defaults (k text OPTIONS (column ':key') NOT NULL,
+	v integer OPTIONS (column '0:\\x80\\x0B', missing '\\x80\\x00\\x00\\x05'), w integer OPTIONS (column '0:\\x80\\x0C'))
+SERVER $HTableTest::SERVER OPTIONS (table_name 'REGRESS.DEFAULTS', encoding 'phoenix',
+	row_marker '0:\\x00\\x00\\x00\\x00', phoenix_imported 'on')
+SQL
+
 # Returns the SQLSTATE and message of a statement, or ''.  What it changes is rolled back.
 sub failure
 {

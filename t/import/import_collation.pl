@@ -1,4 +1,4 @@
-# import_collation.pl - imported text is searched without regard to case, or the import says how to get that.
+# import_collation.pl - imported text is searched without regard to case, and keys in ASCII keep their ranges.
 use strict;
 use warnings;
 
@@ -14,21 +14,27 @@ for my $locale ('', 'en-US')
 	my $t = HTableTest->begin('import_collation', locale => $locale);
 	next if $locale && !$t->has_icu;
 	my $db = $t->connect;
-	my $town = $t->table('town');
-	my $import = qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($town) FROM SERVER hbase INTO public};
-	my $search = "SELECT count(*) FROM $town WHERE id %s ILIKE '\xC3\xA9vora'";
-	$t->htool("create\t$town\tcf", put($town, "\xC3\x89vora", 'cf', 'v', 'x'));
+	my ($town, $code) = map { $t->table($_) } qw(town code);
+	my $import = sub {
+		return messages_of($db, "DROP FOREIGN TABLE IF EXISTS $_[0]; IMPORT FOREIGN SCHEMA \"default\" LIMIT TO ($_[0])"
+			. ' FROM SERVER hbase INTO public' . ($_[1] ? " OPTIONS (collation '$_[1]')" : ''));
+	};
+	my $found = sub { outcome($db, "SELECT count(*) FROM $town WHERE id ILIKE '\xC3\xA9vora'") };
+	my $has_ranges = sub { plan_of($db, "SELECT FROM $_[0] WHERE id > 'x'") !~ /full table/ ? 1 : 0 };
+	$t->htool(map({"create\t$_\tcf"} $town, $code), put($town, "\xC3\x89vora", 'cf', 'v', 'x'),
+		put($code, 'EVR', 'cf', 'v', 'x'));
 
-	like(messages_of($db, $import), $locale ? qr/only ASCII.*COLLATE "default"/s : qr/only ASCII.*sorts alike/s,
-		"in locale '$locale' the import names the remedy");
-	is(outcome($db, sprintf $search, 'COLLATE "default"'), 1, 'a COLLATE clause finds the row');
-	is(outcome($db, qq{CREATE TABLE parent (id text COLLATE "C"); ALTER TABLE $town INHERIT parent}), 0,
-		'the table fits the parent of earlier imports');
-	unlike(messages_of($db, "DROP FOREIGN TABLE $town; $import OPTIONS (collation '$_')"), qr/ASCII/,
-		"collation '$_' needs no notice") for qw(C default);
-	is(outcome($db, sprintf $search, ''), 1, '... and finds the row');
-	is(plan_of($db, "SELECT FROM $town WHERE id > 'x'") =~ /full table/ ? 'en-US' : '', $locale,
-		'... but pushes ranges down only where the database sorts by bytes');
+	unlike($import->($town), qr/ASCII/, "in locale '$locale' a key with other letters needs no notice");
+	is($found->(), 1, '... since ILIKE finds it');
+	is($has_ranges->($town), $locale ? 0 : 1, '... and it has ranges where the database sorts by bytes');
+	is($import->($code) =~ /only ASCII.*COLLATE "default"/s ? 'en-US' : '', $locale,
+		'elsewhere a key in ASCII gets "C", and a notice');
+	is($has_ranges->($code), 1, '... so it has ranges in each database');
+
+	unlike($import->($town, 'C'), qr/ASCII/, "collation 'C' needs no notice");
+	is($found->() . $has_ranges->($town), '01', '... and gives ranges, but only ASCII letters');
+	$import->($code, 'default');
+	is($has_ranges->($code), $locale ? 0 : 1, "collation 'default' also applies to a key in ASCII");
 	$t->finish;
 }
 done_testing();

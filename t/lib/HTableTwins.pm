@@ -23,8 +23,8 @@ sub make_twins
 	my ($t, $role, $key_of_here) = @_;
 	my $admin = $t->connect;
 	$admin->do('SET client_min_messages = error');
-	$admin->do($_) for "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
-		'CREATE SCHEMA near', 'CREATE SCHEMA far', "DROP ROLE IF EXISTS $role", "CREATE ROLE $role",
+	$admin->do($_) for 'CREATE SCHEMA near', 'CREATE SCHEMA far',
+		"DROP ROLE IF EXISTS $role", "CREATE ROLE $role",
 		"CREATE USER MAPPING FOR $role SERVER hbase", "GRANT USAGE ON SCHEMA near, far TO $role";
 	my $columns = 'id int NOT NULL, n int, s text';
 	for my $name (@foreign)

@@ -130,7 +130,7 @@ $db->do(<<"SQL");
 CREATE FOREIGN TABLE records (a jsonb OPTIONS (encoding 'avro', schema '"int"', framing 'confluent', schema_id '7',
 		union_branch 'named'),
 	p jsonb OPTIONS (encoding 'protobuf', schema 'CgUiAwoBbQ==', message 'm'))
-SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf')
+SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf', visibility_labels 'none')
 SQL
 $db->do("COMMENT ON FOREIGN TABLE history IS 'all of it'");
 $db->do('CREATE VIEW names AS SELECT DISTINCT name FROM history');

@@ -15,7 +15,7 @@ my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf");
 $db->do($_) for "CREATE FOREIGN TABLE t (k int OPTIONS (column ':key'), n int)"
-	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', batch_size '1')",
+	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', batch_size '1', write_mode 'through')",
 	q{CREATE FUNCTION load(first int, last int) RETURNS text LANGUAGE plpgsql AS $$
 	  BEGIN INSERT INTO t SELECT i, 1 / i FROM generate_series(first, last) AS i ON CONFLICT DO NOTHING;
 	  RETURN 'loaded';

@@ -94,7 +94,8 @@ for my $mode (qw(options through))
 $db->do('RESET htable_fdw.write_mode');
 is(rows(), $rows, 'nothing was revealed or changed');
 
-is(outcome($db, q{INSERT INTO of_holder VALUES ('new', 'name') ON CONFLICT DO NOTHING}), 1, 'a new row can be inserted');
+is(outcome($db, q{INSERT INTO of_holder VALUES ('new', 'name') ON CONFLICT DO NOTHING}), 1,
+	'a new row can be inserted');
 is(state_of($db, 'EXPLAIN DELETE FROM of_holder'), '', '... and a statement explained');
 declare('vouching', 'holder', 'labelled', q{visibility_labels 'none'});
 is(outcome($db, q{DELETE FROM vouching WHERE k = 'new'}), 1, 'a table can vouch that it has no labels');

@@ -14,7 +14,8 @@ my @MOVED = (
 	'2000 COMMITs of one UPDATE' => '2000 COMMITs of one UPDATE',
 	'INSERT of a quarter' => 'INSERT of a quarter of the rows');
 
-# Maps the name of each comparison in latest.json and copy/latest.json to its title in the README.  ROWS is the size of the table.
+# Maps the name of each comparison in latest.json and copy/latest.json to its title in the README.
+# ROWS is the size of the table.
 my @CACHED = (
 	'full scan' => 'scan ROWS rows',
 	'point query, prepared' => 'one key, prepared',
