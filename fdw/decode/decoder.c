@@ -224,11 +224,14 @@ htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
 	error_context_stack = &callback;
 	found = likely(decoder->unreadable == NULL) ? decode_by_table_shape(decoder, slot) :
 		decode_hiding_values_in_errors(decoder, slot);
-	error_context_stack = callback.previous;
 	if (found && decoder->unix_times != NIL)
 		htable_check_units_of_values(decoder, slot);
 	if (unlikely(decoder->misread_time.attnum != 0) && !decoder->tolerates_misread_time)
+	{
+		decoder->decoding = NULL;
 		htable_report_misread_time(decoder, ERROR);
+	}
+	error_context_stack = callback.previous;
 	if (found)
 		ExecStoreVirtualTuple(slot);
 	return found;

@@ -31,6 +31,7 @@ struct HtableEncoder
 	bool	   *clears;			/* by column: it is to be NULL where it is */
 	bool	   *nulls;			/* ... and whether it is, in the row under way */
 	Bitmapset  *shared;			/* Places in `cells` of columns that show one cell.  They must agree, so none keeps its bytes. */
+	List	   *unix_times;		/* HtableColumn *: columns whose reads test the unit of a time */
 	List	   *packed;			/* HtablePackedCell *: cells that are several columns */
 	HtableColumn **maps;
 	bool	   *clears_map;
@@ -253,6 +254,8 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 
 		if (column == NULL || (attnos != NULL && !bms_is_member(i + 1, attnos)))
 			continue;
+		if (column->codec != NULL && htable_codec_finer_unit(column->codec) != NULL)
+			encoder->unix_times = lappend(encoder->unix_times, column);
 		if (column->kind == HTABLE_COLUMN_CELL && column->element > 0)
 			htable_packed_cell_add(mapping, &encoder->packed, column);
 		else if (column->kind == HTABLE_COLUMN_CELL)
@@ -738,15 +741,36 @@ timestamp_of(const HtableColumn *column, Datum value)
 	return ms;
 }
 
+/* A read would take the time for one of our century in a finer unit, and fail. */
+static void
+raise_unreadable_time(const HtableColumn *column)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
+			 errmsg("time is out of range for column \"%s\"", column->name),
+			 errdetail("It lies after the year 9999, and would be read as a time in a finer unit.")));
+}
+
 static void
 take_moments(const HtableEncoder *encoder, TupleTableSlot *slot, HtableRow *row)
 {
 	const HtableMapping *mapping = encoder->mapping;
+	ListCell   *lc;
 
+	foreach(lc, encoder->unix_times)
+	{
+		const HtableColumn *column = lfirst(lc);
+
+		if (is_given(column, slot) &&
+			htable_value_suggests_finer_unit(column->codec, slot->tts_values[column->attnum - 1]))
+			raise_unreadable_time(column);
+	}
 	row->has_own_time = encoder->writes_timestamp && is_given(mapping->timestamp, slot);
 	if (row->has_own_time)
 		row->timestamp = timestamp_of(mapping->timestamp,
 									  slot->tts_values[mapping->timestamp->attnum - 1]);
+	if (row->has_own_time && mapping->timestamp->typid != INT8OID && htable_instant_is_plausible(row->timestamp / 1000))
+		raise_unreadable_time(mapping->timestamp);
 	if (encoder->writes_ttl)
 		take_ttl(mapping->ttl, slot, row);
 }
