@@ -24,8 +24,10 @@ for my $locale ('', 'en-US')
 	$t->htool(map({"create\t$_\tcf"} $town, $code), put($town, "\xC3\x89vora", 'cf', 'v', 'x'),
 		put($code, 'EVR', 'cf', 'v', 'x'));
 
-	unlike($import->($town), qr/ASCII/, "in locale '$locale' a key with other letters needs no notice");
-	is($found->(), 1, '... since ILIKE finds it');
+	is(join('', $import->($town) =~ /(neither ranges nor the order of the key|only ASCII)/g),
+		$locale ? 'neither ranges nor the order of the key' : '',
+		"in locale '$locale' a key with other letters gets a notice only if it loses its ranges");
+	is($found->(), 1, '... and ILIKE finds it');
 	is($has_ranges->($town), $locale ? 0 : 1, '... and it has ranges where the database sorts by bytes');
 	is($import->($code) =~ /only ASCII.*COLLATE "default"/s ? 'en-US' : '', $locale,
 		'elsewhere a key in ASCII gets "C", and a notice');
