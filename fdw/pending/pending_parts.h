@@ -48,6 +48,7 @@ struct HtablePending
 	/* COMMIT may write without conditions: all writers are exclusive, and nothing rules it out. */
 	bool		is_exclusive;
 	bool		locks_whole_table;
+	bool		had_writes;		/* Some change, which may have been rolled back, did more than lock a row. */
 	uint64		epoch;			/* The least argument of htable_pending_note_epoch. */
 	bool		is_sealed;		/* The rows in memory will be neither changed nor spilled any more. */
 	char	   *table_name;

@@ -145,7 +145,7 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("parameter \"%s\" cannot apply to foreign table \"%s\"", setting.name, mapping->relname),
 				 errdetail("The table is read by another role's view or rule."),
-				 errhint("Query the foreign table itself, or reset the parameter.")));
+				 errhint("Reset the parameter, or query the foreign table itself if your role may.")));
 	if (!IsParallelWorker())
 		ereport(WARNING,
 				(errmsg("parameter \"%s\" is ignored for foreign table \"%s\"", setting.name, mapping->relname),

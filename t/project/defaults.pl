@@ -7,6 +7,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
 use HTableLiar;
+use HTableRpcs qw(rpcs_so_far);
 use HTableTest qw(messages_of put);
 use HTableUtils qw(outcome state_of);
 use Test::More;
@@ -49,6 +50,8 @@ subtest 'a second foreign server does not miss the changes of its transaction' =
 	is($after->($change, $_), 'SQLSTATE 55006', "refused: $_")
 		for 'TABLE same', 'TABLE spelled', q{UPDATE same SET v = '' WHERE k = 'b'}, q{INSERT INTO same VALUES ('b')},
 		'TRUNCATE same', 'ALTER TABLE same ALTER v SET NOT NULL';
+	is(state_of($db, q{WITH one AS (INSERT INTO t VALUES ('both', '1')) INSERT INTO same VALUES ('both', '2')}),
+		'55006', '... also within one statement');
 	is($after->($change, 'TABLE another'), 'a,old', 'a table of that name in another cluster is read');
 	is($after->($_, 'TABLE same'), 'a,old', "and so is this one after: $_")
 		for 'SELECT FROM t FOR UPDATE', "SAVEPOINT s; $change; ROLLBACK TO s";
@@ -92,6 +95,34 @@ subtest 'a load of history keeps its versions, or is refused' => sub {
 		is(outcome($db, "INSERT INTO $name VALUES ('j', 9, 'a'), ('j', 9, 'b'), ('k', 23, 'a');"
 			. " INSERT INTO $name VALUES ('k', 40, 'b')"), $expected, "two timestamps of one key, VERSIONS $versions");
 	}
+	my $name = $t->table('keeps_5');
+	is(outcome($db, "INSERT INTO $name VALUES $_"), 'SQLSTATE 0A000', "a timestamp beside none: $_")
+		for q{('m', 10, 'a'), ('m', NULL, 'b')}, q{('m', NULL, 'b'), ('m', 10, 'a')};
+	$db->do("CREATE FOREIGN TABLE other_column (k text, at bigint OPTIONS (column ':timestamp'), w text) SERVER hbase"
+		. " OPTIONS (table_name '$name', family 'd', key 'k', insert_mode 'upsert')");
+	is(state_of($db, $_), '', "no version is lost by: $_")
+		for "INSERT INTO $name VALUES ('n', 10, 'a'); INSERT INTO other_column VALUES ('n', 20, 'b')",
+		"INSERT INTO $name VALUES ('o', NULL, 'a') RETURNING at; INSERT INTO $name VALUES ('o', NULL, 'b')";
+};
+
+subtest 'a large COMMIT asks once whether the range of its keys is empty' => sub {
+	my $name = $t->table('loaded');
+	$t->htool("create\t$name\td");
+	$db->do("CREATE FOREIGN TABLE $name (k text, v text) SERVER hbase"
+		. q{ OPTIONS (family 'd', key 'k', insert_mode 'upsert')});
+	my $load = sub {
+		my ($prefix, $switch) = @_;
+		my $before = rpcs_so_far($db);
+		$db->do("BEGIN; SET LOCAL htable_fdw.enable_range_filter = $switch;"
+			. " INSERT INTO $name SELECT '$prefix' || i, 'new' FROM generate_series(1000, 8999) AS i; COMMIT");
+		return rpcs_so_far($db) - $before;
+	};
+	$load->('a', 'on');
+	cmp_ok($load->('b', 'on'), '<', $load->('c', 'off') - 2, 'that saves RPCs');
+	my $future = (time + 3600) * 1000;
+	$t->htool(put($name, 'd8999', 'd', 'v', 'old', $future), "delete\t$name\te1000\td\t-\t$future");
+	$load->($_, 'on') for qw(d e);
+	is(outcome($db, "SELECT count(*) FROM $name WHERE v = 'new'"), 40_000, 'no later cell or marker hides a row');
 };
 
 subtest 'times are right or refused' => sub {
@@ -101,7 +132,12 @@ subtest 'times are right or refused' => sub {
 	declare('timed', 'hbase', q{v text, at timestamptz OPTIONS (column ':timestamp')});
 	$db->do(q{BEGIN; DECLARE c CURSOR FOR SELECT at FROM timed WHERE k >= 'us'});
 	is(state_of($db, 'FETCH c'), '22008', 'a time in microseconds, before its row is returned');
+	like($db->errstr, qr/CONTEXT: .*row key "us"/, '... and the error names that row');
 	$db->do('ROLLBACK');
+	declare('counted', 'hbase', q{since timestamptz OPTIONS (encoding 'binary')});
+	is(state_of($db, $_), '22008', "such a time cannot be written: $_")
+		for q{INSERT INTO timed VALUES ('far', 'x', '55840-01-01')}, q{INSERT INTO counted VALUES ('f', '55840-01-01')},
+		q{UPDATE counted SET since = '55840-01-01' WHERE k = 'a'};
 	like(messages_of($db, 'ANALYZE timed'), qr/^WARNING.*after the year 9999/, '... of which ANALYZE only warns');
 };
 

@@ -299,8 +299,11 @@ subtest 'a write to a table without mvcc is refused, unless its options accept t
 		return $found;
 	};
 	my $insert = q{INSERT INTO direct VALUES ('a', 'b')};
-	is($state->($begin, $_), '0A000', "refused: $_") for $insert, q{UPDATE direct SET n = 'c'}, 'DELETE FROM direct';
+	$db->do(q{INSERT INTO direct VALUES ('there', 'x'); CREATE TABLE parent (id text, n text);
+		ALTER TABLE direct INHERIT parent; INSERT INTO parent VALUES ('local', 'x')});
+	is($state->($begin, $_), '0A000', "refused: $_") for $insert, q{UPDATE parent SET n = 'c'}, q{UPDATE direct SET n = 'c'}, 'DELETE FROM direct';
 	is($state->($begin, $_), '', "allowed: $_") for 'TABLE direct', "EXPLAIN $insert",
+		q{UPDATE parent SET n = 'c' WHERE id = 'local'},
 		"ALTER SERVER plain OPTIONS (SET mvcc 'off'); $insert",
 		"ALTER FOREIGN TABLE direct OPTIONS (mvcc 'off'); $insert",
 		'SET LOCAL htable_fdw.write_mode = through; DELETE FROM direct',
