@@ -69,20 +69,21 @@ hint_on_schema(const rc_avro_cell_format *format)
 		"on_bad_value 'null' for each version, and combine them with coalesce.";
 }
 
-/* A cell is bad if the scan has met another schema, which no option has declared to be alike. */
-static bool
-has_schema_of_earlier_cells(HtableCodecState *state, const uint8 *cell, HtableBadValue *bad)
+/* Refuses the cells of a scan if they have several schemas, which no option has declared to be alike. */
+static void
+refuse_second_schema(HtableCodecState *state, const uint8 *cell)
 {
 	int64		id = (int64) cell[1] << 24 | cell[2] << 16 | cell[3] << 8 | cell[4];
 
 	if (state->schema_id > 0 && state->schema_id != id + 1)
-		return htable_file_value_error(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
-									   SCHEMA_FOR_EACH_ID_HINT " If their fields and the order of these are equal, "
-									   "list the IDs in the option \"schema_id\" instead.",
-									   psprintf("cannot read the Avro schemas with the IDs " INT64_FORMAT " and "
-												INT64_FORMAT " as one", state->schema_id - 1, id));
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_BINARY_REPRESENTATION),
+				 errmsg("column \"%s\" cannot read the Avro schemas with the IDs " INT64_FORMAT
+						" and " INT64_FORMAT " as one",
+						state->record->column_name, state->schema_id - 1, id),
+				 errhint(SCHEMA_FOR_EACH_ID_HINT " If their fields and the order of these are equal, "
+						 "list the IDs in the option \"schema_id\" instead.")));
 	state->schema_id = id + 1;
-	return true;
 }
 
 /* Reports a schema whose JSON would lose a union's branch, unless the user has chosen that.  Returns whether it did. */
@@ -144,7 +145,7 @@ decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 		state->has_warned = report_ambiguous_union(WARNING, state->record, record.declared);
 	rc_avro_file_close(container);
 	if (good && format->framing == RC_AVRO_CONFLUENT && format->nids == 0 && format->versions[0].id == RC_AVRO_ANY_ID)
-		return has_schema_of_earlier_cells(state, (const uint8 *) data, bad);
+		refuse_second_schema(state, (const uint8 *) data);
 	return good;
 }
 

@@ -89,8 +89,11 @@ for (
 }
 
 my @mixed = ("\0\0\0\0\7\2", "\0\0\0\0\x0C\4", "\0\0\0\0\x0D\4");
-declare("$int, framing 'confluent'", '', @mixed);
-like(rows('TABLE t'), qr/^22P03 .*IDs 7 and 12 as one HINT: .*"schema_id"/, 'several IDs are refused');
+for my $options ('', "on_bad_value 'null'")
+{
+	declare("$int, framing 'confluent'", $options, @mixed);
+	like(rows('TABLE t'), qr/^22P03 .*IDs 7 and 12 as one HINT: .*"schema_id"/, "several IDs are refused ($options)");
+}
 declare("$int, framing 'confluent'", "on_bad_value 'null'", $mixed[0], "\0garbage garbage", $mixed[0]);
 like(messages_of($db, 'TABLE t'), qr/^WARNING: +1 cell/, '... but a corrupt cell is only a bad value');
 declare("$int, framing 'confluent', schema_id '7, 12, 13, 1000000001'", '', @mixed);
