@@ -130,6 +130,7 @@ htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row, const rc
 		.kept = kept
 	};
 
+	htable_route_check_first_row(modify);
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{
 		const HtableColumn *column = htable_mapping_column(modify->mapping, attnum);

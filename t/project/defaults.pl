@@ -52,6 +52,9 @@ subtest 'a second foreign server does not miss the changes of its transaction' =
 		'TRUNCATE same', 'ALTER TABLE same ALTER v SET NOT NULL';
 	is(state_of($db, q{WITH one AS (INSERT INTO t VALUES ('both', '1')) INSERT INTO same VALUES ('both', '2')}),
 		'55006', '... also within one statement');
+	$db->do(q{ALTER FOREIGN TABLE spelled OPTIONS (write_mode 'through')});
+	is(state_of($db, q{WITH one AS (INSERT INTO spelled VALUES ('both', '1')) INSERT INTO t VALUES ('both', '2')}),
+		'55006', '... whatever the mode of the second');
 	is($after->($change, 'TABLE another'), 'a,old', 'a table of that name in another cluster is read');
 	is($after->($_, 'TABLE same'), 'a,old', "and so is this one after: $_")
 		for 'SELECT FROM t FOR UPDATE', "SAVEPOINT s; $change; ROLLBACK TO s";
@@ -97,7 +100,8 @@ subtest 'a load of history keeps its versions, or is refused' => sub {
 	}
 	my $name = $t->table('keeps_5');
 	is(outcome($db, "INSERT INTO $name VALUES $_"), 'SQLSTATE 0A000', "a timestamp beside none: $_")
-		for q{('m', 10, 'a'), ('m', NULL, 'b')}, q{('m', NULL, 'b'), ('m', 10, 'a')};
+		for q{('m', 10, 'a'), ('m', NULL, 'b')}, q{('m', NULL, 'b'), ('m', 10, 'a')},
+		q{('m', 9000000000000, 'a'), ('m', NULL, 'b')};
 	$db->do("CREATE FOREIGN TABLE other_column (k text, at bigint OPTIONS (column ':timestamp'), w text) SERVER hbase"
 		. " OPTIONS (table_name '$name', family 'd', key 'k', insert_mode 'upsert')");
 	is(state_of($db, $_), '', "no version is lost by: $_")
