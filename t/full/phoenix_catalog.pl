@@ -161,17 +161,15 @@ phoenix('DROP TABLE IF EXISTS @KINDS CASCADE',
 	q{UPSERT INTO @WIDER (NR, EXTRA) VALUES (3, 'extra')});
 my $import = 'IMPORT FOREIGN SCHEMA ' . SCHEMA . " %s FROM SERVER $server INTO views OPTIONS (case 'lower')";
 my $notices = messages_of($db, 'CREATE SCHEMA views; SET LOCAL client_min_messages = notice; ' . sprintf $import, '');
-is(answer(q{SELECT * FROM views.longer WHERE kind = 'l'}), 'l|1|s|2|note', 'a view that extends the key is imported');
-is(answer(q{SELECT part FROM views.nested WHERE kind = 'l'}), '2', '... and so is a view of it');
-like($notices, qr/left out the condition of Phoenix view "TAPCAT.LONGER"\nDETAIL: .*KIND = 'l'/,
-	'... with a notice that gives the condition');
-like(answer('DELETE FROM views.longer'), qr/^0A000 .*outside the view/s, '... and read-only');
-like($notices, qr/skipped Phoenix view "TAPCAT.WIDER".*\n.*\nHINT: .*LIMIT TO/, 'one that only adds cells is skipped');
-$db->do(sprintf $import, 'LIMIT TO (wider)');
-is(answer(q{SELECT extra FROM views.wider WHERE kind = 'w'}), 'extra', '... unless LIMIT TO names it');
-phoenix('CREATE VIEW @TEXT_KEY (NAME VARCHAR PRIMARY KEY) AS SELECT * FROM @KINDS WHERE KIND = \'n\'',
-	q{UPSERT INTO @TEXT_KEY (NR, NAME) VALUES (4, 'a long name')});
-unlike(messages_of($db, 'ANALYZE views.longer'), qr/ERROR/, "another view's keys do not keep a view from ANALYZE");
+like($notices, qr/skipped Phoenix view "TAPCAT.$_".*\nDETAIL: .*(?:KIND|NR) = /, "view $_ is skipped for its condition")
+	for qw(LONGER NESTED WIDER);
+$db->do(sprintf $import, 'LIMIT TO (longer, nested, wider)');
+is(answer(q{SELECT to_regclass('views.' || v) FROM unnest('{longer, nested, wider}'::text[]) AS v}), q{  },
+	'... even if LIMIT TO names them');
+$db->do(qq{CREATE FOREIGN TABLE views.longer (kind char(1) OPTIONS (column ':key'), nr int OPTIONS (column ':key'),
+	part int OPTIONS (column ':key'), note text OPTIONS (column '0:\\x80\\x0C')) SERVER $server
+	OPTIONS (table_name '} . SCHEMA . q{.KINDS', encoding 'phoenix', on_bad_key 'skip')});
+is(answer(q{SELECT * FROM views.longer WHERE kind = 'l'}), 'l|1|2|note', 'such a view can be declared by hand');
 phoenix('DROP TABLE @KINDS CASCADE');
 
 # ---- a slow or unreachable catalog or master ----

@@ -26,7 +26,7 @@ my $phoenix = HTablePhoenix->new('phoenix.index.population.wait.time=0');
 # Without remote estimates the tables seem large, so the planner chooses an index.
 $db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0',
 	q{SET timezone = 'Asia/Jakarta'},
-	q{ALTER SERVER hbase OPTIONS (use_remote_estimate 'off', write_mode 'transaction')};
+	q{ALTER SERVER hbase OPTIONS (use_remote_estimate 'off')};
 
 sub catalog_expires { return Time::HiRes::sleep(1.1) }
 sub far { my ($sql) = @_; return $sql =~ s/\{T\}/far/gr }
@@ -299,8 +299,43 @@ catalog_expires();
 is(messages_of($db, 'ANALYZE far'), '', 'recreating the index ends the warning');
 $phoenix->run('DROP TABLE TAPREAD.POSTS');
 
+# ---- a past time window ----
+
+create_table('NOTES', '(K VARCHAR PRIMARY KEY, V VARCHAR) COLUMN_ENCODED_BYTES=0, VERSIONS=2147483647');
+$phoenix->run("UPSERT INTO TAPREAD.NOTES VALUES ('$_', 'v')") for qw(deleted kept);
+my $before_delete = int(Time::HiRes::time() * 1000) + 10;
+Time::HiRes::sleep(0.05);
+$phoenix->run(q{DELETE FROM TAPREAD.NOTES WHERE K = 'deleted'});
+$db->do(q{CREATE FOREIGN TABLE notes (k text OPTIONS (column ':key'), at bigint OPTIONS (column ':timestamp'),
+	v text OPTIONS (column '0:V')) SERVER hbase
+	OPTIONS (table_name 'TAPREAD.NOTES', encoding 'phoenix', shape 'versions')});
+is(outcome($db, "SELECT k FROM notes WHERE at BETWEEN 1 AND $before_delete"), 'kept',
+	'a past time window shows no deleted cell, although Phoenix keeps them');
+$phoenix->run('DROP TABLE TAPREAD.NOTES');
+
+# ---- a database that does not sort by bytes ----
+
+my $linguistic = HTableTest->begin('phoenix_reads_icu', locale => 'en-US');
+if ($linguistic->has_icu)
+{
+	$db->disconnect;
+	$db = $linguistic->connect;
+	$db->do(q{SET client_min_messages = error; ALTER SERVER hbase OPTIONS (use_remote_estimate 'off')});
+	create_table('PEOPLE', '(K VARCHAR PRIMARY KEY, NAME VARCHAR, TOWN CHAR(4))');
+	$phoenix->run($_) for 'CREATE INDEX N ON TAPREAD.PEOPLE (NAME)', 'CREATE INDEX W ON TAPREAD.PEOPLE (TOWN)';
+	$db->do(q{INSERT INTO far SELECT i, name, 't' || i % 3
+		FROM unnest(ARRAY['ann', 'Ann', 'anna', 'Bob', U&'\00C9lodie', 'eve', 'Zoe']) WITH ORDINALITY AS n(name, i)});
+	copy_rows();
+	same("SELECT * FROM {T} WHERE $_->[0]", $_->[1], "with the database's collation: $_->[0]")
+		for [ q{name = 'ann'}, 'N' ], [ q{name IN ('Ann', 'eve')}, 'N' ], [ q{name LIKE 'an%'}, 'N' ],
+		[ q{town = 't1'}, 'W' ], [ q{name COLLATE "C" BETWEEN 'A' AND 'C'}, 'N' ],
+		[ q{name BETWEEN 'a' AND 'f'}, 'scan' ], [ 'true ORDER BY name LIMIT 3', 'scan' ];
+	is(outcome($db, q{SELECT k FROM far WHERE name ILIKE U&'\00E9l%'}), 5, 'ILIKE knows all letters');
+	$phoenix->run('DROP TABLE TAPREAD.PEOPLE');
+}
+
 $phoenix->finish;
 $db->disconnect;
-$t->finish;
+$_->finish for $t, $linguistic;
 cmp_ok($served_orders, q{>}, 50, "indexes have served ORDER BY with LIMIT ($served_orders)");
 done_testing();

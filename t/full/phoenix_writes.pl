@@ -22,7 +22,7 @@ my $t = HTableTest->begin('phoenix_writes');
 my $db = $t->connect;
 my $other = $t->connect;
 my @modes = qw(transaction through);
-$db->do(q{ALTER SERVER hbase OPTIONS (ADD truncatable 'on'); SET htable_fdw.write_mode = 'transaction'});
+$db->do(q{ALTER SERVER hbase OPTIONS (ADD truncatable 'on')});
 HTableBulk::use_staging($db, 'hbase');
 
 # In Phoenix's statements and HTool's commands, "@" stands for the schema.
@@ -130,7 +130,7 @@ declare('version', $timed, q{shape 'versions'});
 # statement.
 my $slow = $t->connect;
 $db->do(q{BEGIN; INSERT INTO t VALUES (1, 1, 'a'); SELECT FROM t FOR UPDATE; SELECT pg_advisory_xact_lock(1)});
-$other->do(q{BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; INSERT INTO t VALUES (8, 8);}
+$other->do(q{BEGIN; INSERT INTO t VALUES (8, 8);}
 	. q{ INSERT INTO timed VALUES (9, 9, 'a', 5)});
 $slow->do(q{INSERT INTO upserted SELECT i, i, 'a' FROM generate_series(2, 3) i}
 	. q{ WHERE i = 2 OR pg_advisory_xact_lock(1) IS NULL}, { pg_async => PG_ASYNC });
