@@ -301,7 +301,8 @@ subtest 'a write to a table without mvcc is refused, unless its options accept t
 	my $insert = q{INSERT INTO direct VALUES ('a', 'b')};
 	$db->do(q{INSERT INTO direct VALUES ('there', 'x'); CREATE TABLE parent (id text, n text);
 		ALTER TABLE direct INHERIT parent; INSERT INTO parent VALUES ('local', 'x')});
-	is($state->($begin, $_), '0A000', "refused: $_") for $insert, q{UPDATE parent SET n = 'c'}, q{UPDATE direct SET n = 'c'}, 'DELETE FROM direct';
+	is($state->($begin, $_), '0A000', "refused: $_") for $insert, q{UPDATE parent SET n = 'c'},
+		q{UPDATE direct SET n = 'c'}, 'DELETE FROM direct';
 	is($state->($begin, $_), '', "allowed: $_") for 'TABLE direct', "EXPLAIN $insert",
 		q{UPDATE parent SET n = 'c' WHERE id = 'local'},
 		"ALTER SERVER plain OPTIONS (SET mvcc 'off'); $insert",

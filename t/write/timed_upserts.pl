@@ -64,6 +64,12 @@ sub upsert_random_rows
 	return $db->do("INSERT INTO t_$mode (k, at, " . join(', ', @columns) . ') VALUES ' . join ', ', @rows);
 }
 
+sub keep_versions
+{
+	my ($n) = @_;
+	return $db->do(qq{SELECT htable_alter_family('hbase', '$table', 'alter', 'cf', '{"VERSIONS": $n}')});
+}
+
 my $key_and_time = q{k text OPTIONS (column ':key') COLLATE "C" NOT NULL, at bigint OPTIONS (column ':timestamp')};
 for my $mode (qw(through transaction bulk))
 {
@@ -72,6 +78,9 @@ for my $mode (qw(through transaction bulk))
 	%model = ();
 	$db->do("CREATE FOREIGN TABLE t_$mode ($key_and_time, a text, b text)"
 		. " SERVER hbase OPTIONS ($options, key_prefix '$mode')");
+
+	# A transaction takes several timestamps of a cell only if HBase would not keep them either.
+	keep_versions(1) if $mode eq 'transaction';
 	for my $round (1 .. $rounds)
 	{
 		$db->do('BEGIN');
@@ -83,6 +92,7 @@ for my $mode (qw(through transaction bulk))
 		$db->do('COMMIT');
 		matches_model($mode, "round $round");
 	}
+	keep_versions(100) if $mode eq 'transaction';
 
 	$t->htool(map { put($table, "${mode}late", 'cf', @$_) } [ '_', 'x', 10 ], [ 'a', 'new', 2000 ], [ 'b', 'old', 10 ]);
 	is(outcome($db, "UPDATE t_$mode SET a = NULL, b = 'x', at = 1000 WHERE k = 'late'"), 'SQLSTATE 55000',
