@@ -127,7 +127,7 @@ like(answer($_), qr/^55000 .*does not match/, "... by $_")
 	'INSERT INTO t VALUES (2)', q{UPDATE t SET u = 'x'}, 'DELETE FROM t WHERE k = 1';
 like($pg->refusal(q{SELECT htable_mirror('t', 'mirrored')}), qr/^55000 .*does not match/, '... by a mirror');
 $pg->finish;
-$db->do("ALTER FOREIGN TABLE t OPTIONS (as_of '$before')");
+$db->do("ALTER FOREIGN TABLE t OPTIONS (as_of '$before', past_reads 'allow')");
 is(answer('SELECT s FROM t'), 's', '... but the old declaration reads the time before');
 import_again();
 
