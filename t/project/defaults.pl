@@ -104,8 +104,12 @@ subtest 'a load of history keeps its versions, or is refused' => sub {
 		q{('m', 9000000000000, 'a'), ('m', NULL, 'b')};
 	$db->do("CREATE FOREIGN TABLE other_column (k text, at bigint OPTIONS (column ':timestamp'), w text) SERVER hbase"
 		. " OPTIONS (table_name '$name', family 'd', key 'k', insert_mode 'upsert')");
+	is(state_of($db, "INSERT INTO $name VALUES ('p', 10, 'a'); INSERT INTO other_column VALUES ('p', NULL, 'b')"
+		. " RETURNING at; INSERT INTO $name VALUES ('p', NULL, 'c')"), '0A000', '... also with RETURNING in between');
 	is(state_of($db, $_), '', "no version is lost by: $_")
-		for "INSERT INTO $name VALUES ('n', 10, 'a'); INSERT INTO other_column VALUES ('n', 20, 'b')",
+		for "INSERT INTO $name VALUES ('q', 10, 'a')",
+		"UPDATE $name SET v = 'b' WHERE k = 'q' RETURNING at; INSERT INTO $name VALUES ('q', NULL, 'c')",
+		"INSERT INTO $name VALUES ('n', 10, 'a'); INSERT INTO other_column VALUES ('n', 20, 'b')",
 		"INSERT INTO $name VALUES ('o', NULL, 'a') RETURNING at; INSERT INTO $name VALUES ('o', NULL, 'b')";
 };
 
