@@ -73,8 +73,9 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 {
 	# A regression on the published page must not count in the checks below.
 	local %Bench::Limits::regression;
+	is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
+		'the published page shows the recorded figures');
 	my @reports = map { decode_json(text_of("$_.json")) } qw(latest copy/latest);
-	is(Bench::Report::markdown($reports[0]), text_of('latest.md'), 'the published page shows the recorded figures');
 	my @sources = (text_of('../../README.md'), @reports, text_of('layouts.md'));
 	is(Bench::Headlines::readme(@sources), $sources[0], '... and so does the README');
 
