@@ -13,6 +13,7 @@ extension_build_begin() {
     EXTENSION_MAKE=$!
 }
 
+# A running PostgreSQL is restarted if the library has changed.
 extension_build_wait() {
     local log=$LOGS/build.log
     if ! wait "$EXTENSION_MAKE"; then
@@ -21,6 +22,7 @@ extension_build_wait() {
     fi
     state_set built yes
     say "built and installed ($((SECONDS - EXTENSION_BEGUN))s)"
+    if postgres_running; then postgres_start; fi
 }
 
 # No bitcode: it would need the very clang that the server was built with.  Debug information for variables

@@ -200,12 +200,12 @@ cluster_up_locked() {
     jars_ensure
     pgroot_ensure
     secure_start
-    postgres_start
     s3a_start
     cluster_start_begin
     # The cluster takes a while to start: build meanwhile.
     java_build
     extension_build
+    postgres_start
     cluster_start_wait
     say "cluster is up ($(cluster_summary))"
 }

@@ -31,11 +31,9 @@ demo_name() {
     esac
 }
 
-# Only a library that is built can be preloaded.
 demo_up() {
-    bring_up rebuild
     with_lock postgres_mirrors postgres
-    with_lock postgres_start
+    bring_up rebuild
 }
 
 # PostgreSQL's user may be unable to read the tree, so the files land in a directory of its own.

@@ -112,7 +112,6 @@ pgroot_replace() {
     old=$(state_get pg_version)
     new=$("$1" --version | sed 's/^PostgreSQL //')
     postgres_stop
-    postgres_mirrors ''     # the new tree has no library to preload yet
     if [ "${old%%[!0-9]*}" != "${new%%[!0-9]*}" ]; then
         say "PostgreSQL changes from $old to $new: its data directory is made anew"
         rm -rf "$(pg_home)/pg"

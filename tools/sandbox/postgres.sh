@@ -71,12 +71,11 @@ max_prepared_transactions = 10
 timezone = 'UTC'
 log_timezone = 'UTC'
 log_line_prefix = '%m [%p] %q%a '
-shared_preload_libraries = '${POSTGRES_PRELOAD:-}'
+shared_preload_libraries = 'htable_fdw'
 CONF
     if [ -n "$(state_get mirrors)" ]; then
         choose_port mirror_port '' 17020
         cat >>"$conf" <<CONF
-shared_preload_libraries = 'htable_fdw'
 htable_fdw.mirror_database = '$(state_get mirrors)'
 htable_fdw.mirror_address = '127.0.0.1:$(state_get mirror_port)'
 CONF
@@ -88,20 +87,30 @@ CONF
     chmod 644 "$conf"
 }
 
-# postgres_mirrors DATABASE: which may have mirrors from the next start on.  Tests want none,
-# since they look at sessions that load the library.
+# postgres_mirrors DATABASE: which may have mirrors from the next start on.  Tests of mirrors have their own servers.
 postgres_mirrors() {
-    if [ "$(state_get mirrors)$1" = '' ]; then return; fi
+    if [ "$(state_get mirrors)" = "$1" ]; then return; fi
     postgres_stop
     state_set mirrors "$1"
 }
 
+# Each `make install` writes the library anew, so only its contents tell whether it has changed.
+postgres_installed_library() { cksum <"$("$(pgroot_config)" --pkglibdir)/htable_fdw.so"; }
+
+postgres_has_installed_library() { [ "$(state_get pg_library)" = "$(postgres_installed_library)" ]; }
+
+# Starts the server, or restarts one that has preloaded another library than the installed one.
 postgres_start() {
     local begin=$SECONDS
-    if postgres_running; then return; fi
+    if postgres_running; then
+        if postgres_has_installed_library; then return; fi
+        say "restarting PostgreSQL for the new library"
+        postgres_stop
+    fi
     postgres_init
     choose_port pg_port "${HTABLE_PG_PORT:-}" 54330
     postgres_configure
+    state_set pg_library "$(postgres_installed_library)"
     # shellcheck disable=SC2046
     (cd / && as_pg env $(secure_bait) "$(pgroot_bindir)/pg_ctl" -D "$(postgres_data)" -l "$(postgres_log)" \
         -w -t 60 start) >"$LOGS/pg_ctl.log" 2>&1 9>&- ||

@@ -12,7 +12,7 @@ full_parts() {
     local name
     if secure; then
         echo "sql              servers              the SQL tests, encrypted by Kerberos"
-        if secure_has_tls; then echo "sql_tls servers the SQL tests over TLS, with the library preloaded"; fi
+        if secure_has_tls; then echo "sql_tls servers the SQL tests over TLS"; fi
         echo "scripts          servers              the scripts of t/secure/"
         echo "storage          servers,tools        t/full/storage.pl on an HDFS with Kerberos and TLS"
         echo "ledger           servers              t/full/ledger.pl on the secured cluster"

@@ -19,7 +19,6 @@ tour_up() {
     PACKAGES_TO_BUILD=yes packages_ensure
     pgsource_ensure
     pgroot_ensure
-    extension_build_begin
+    extension_build
     postgres_start
-    extension_build_wait
 }
