@@ -1,6 +1,8 @@
 # HTableNode - a private PostgreSQL server for one test, which can have mirrors and may be killed.
 #
 #	$pg = HTableNode->new($database, %settings)	starts a server, and creates the extension
+#	$pg = HTableNode->without_preloading(...)		likewise, but each session loads the library when it needs it
+#	$pg->preload($on)								restarts the server with or without the preloaded library
 #	$pg->run(@sql), value($sql), refusal($sql)		run SQL in a session that is reopened after restarts
 #	$pg->mirror($local, $column)					returns a column of the mirror's row in htable_mirrors
 #	$pg->differences($foreign, $local)				counts the rows that only one of the tables has
@@ -10,6 +12,7 @@
 #	$pg->set_aside($local)							"key SQLSTATE" of each row in htable_mirror_errors
 #	$pg->pid_of($part)								returns the PID of the postmaster, follower, receiver, apply or sink
 #
+# The setting "backups" is the database's decision, as for HTableTest's decide_backups; by default it declines them.
 # When the server is finished, its replication peer is removed from HBase.
 package HTableNode;
 
@@ -19,7 +22,7 @@ use warnings;
 use DBI;
 use Exporter 'import';
 use File::Temp;
-use HTableTest qw(keep_server_log wait_for);
+use HTableTest qw(create_extension keep_server_log wait_for);
 use IO::Socket::INET;
 use POSIX ();
 
@@ -67,10 +70,15 @@ sub _make
 sub _configure
 {
 	my ($self, %settings) = @_;
-	%settings = (listen_addresses => '', port => 5432, unix_socket_directories => $self->{home}, fsync => 'off',
-		timezone => 'UTC', log_timezone => 'UTC',
+	return $self->_append_settings(listen_addresses => '', port => 5432, unix_socket_directories => $self->{home},
+		fsync => 'off', timezone => 'UTC', log_timezone => 'UTC',
 		shared_preload_libraries => 'htable_fdw', 'htable_fdw.mirror_database' => $self->{database},
 		'htable_fdw.mirror_address' => "127.0.0.1:$self->{port}", %settings);
+}
+
+sub _append_settings
+{
+	my ($self, %settings) = @_;
 	open my $file, '>>', "$self->{home}/data/postgresql.conf" or die "postgresql.conf: $!\n";
 	print {$file} map { "$_ = '$settings{$_}'\n" } grep { defined $settings{$_} } sort keys %settings;
 	close $file or die "postgresql.conf: $!\n";
@@ -80,13 +88,30 @@ sub _configure
 sub new
 {
 	my ($class, $database, %settings) = @_;
+	my $backups = delete $settings{backups};
 	my $self = $class->_make($database);
 	$self->_program(qw(initdb -D data -U postgres --auth=trust --locale=C.UTF-8 --no-sync)) or die "initdb failed\n";
 	$self->_configure(%settings);
 	$self->start;
 	$self->session('postgres')->do("CREATE DATABASE $database");
-	$self->run('CREATE EXTENSION htable_fdw');
+	create_extension($self->db, $backups);
 	return $self;
+}
+
+# The node's own session has loaded the library; one from session() has not.
+sub without_preloading
+{
+	my ($class, $database, %settings) = @_;
+	return $class->new($database, shared_preload_libraries => '', 'htable_fdw.mirror_database' => undef,
+		'htable_fdw.mirror_address' => undef, %settings);
+}
+
+sub preload
+{
+	my ($self, $on) = @_;
+	$self->stop;
+	$self->_append_settings(shared_preload_libraries => $on ? 'htable_fdw' : '');
+	return $self->start;
 }
 
 # Runs shell commands as the server's user, in its directory, with PGDATA and PGHOST set.  Returns whether all

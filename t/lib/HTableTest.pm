@@ -9,6 +9,9 @@
 #	$t->htool_send / htool_wait	the same in two steps, for work in the background
 #	$t->table($name)			an HBase table name of this file
 #
+# The database declines backups, unless the option "backups" says otherwise; see decide_backups.  With the option "bare"
+# it has no extension.  The script is skipped if the server does not preload the library.
+#
 # All HBase tables, snapshots and namespaces with the prefix tap_<name> are dropped by begin, and by finish or else at
 # the end of the process.
 #
@@ -35,7 +38,7 @@ use Time::HiRes ();
 our @EXPORT_OK = qw(
 	escape put quote_copy sqlstate_of messages_of now_ms wait_for how_many release_is_before release_is_alpha
 	explain_text explain_values memory_kb descriptors child_processes keep_server_log
-	raw_reads_omit_expired_cells compare_versions
+	raw_reads_omit_expired_cells compare_versions create_extension decide_backups
 );
 
 our $SERVER = 'hbase';
@@ -68,6 +71,8 @@ sub begin
 	$SIG{PIPE} = 'IGNORE';
 	_need($_) for qw(PGHOST PGPORT PGUSER HTABLE_QUORUM HBASE_CLASSPATH);
 	$self->{guard} = $self->connect(database => $ENV{PGDATABASE} // 'postgres');
+	plan skip_all => 'the server needs htable_fdw in shared_preload_libraries'
+		if $self->{guard}->selectrow_array('SHOW shared_preload_libraries') !~ /\bhtable_fdw\b/;
 
 	# The same file may be run twice at a time; the tables have fixed names.
 	$self->{guard}->do("SELECT pg_advisory_lock(hashtext('htable_fdw tap'), hashtext('$name'))");
@@ -80,11 +85,32 @@ sub begin
 	unless ($options{bare})
 	{
 		my $db = $self->connect;
-		$db->do('CREATE EXTENSION htable_fdw');
+		create_extension($db, $options{backups});
 		$self->make_server($db, $SERVER);
 		$db->disconnect;
 	}
 	return $self;
+}
+
+# Makes the decision on backups that moves and exclusive tables need: 'decline' (the default), 'take' or 'undecided'.
+# The extension may be in any schema.  A release without backups has nothing to decline.
+sub decide_backups
+{
+	my ($db, $backups) = @_;
+	$backups //= 'decline';
+	$backups =~ /^(?:decline|take|undecided)\z/ or Carp::croak("unknown decision on backups: $backups");
+	my $schema = $db->selectrow_array(
+		q{SELECT pronamespace::regnamespace FROM pg_proc WHERE proname = 'htable_backup_end'});
+	$db->do("SELECT $schema.htable_backup_end()") if $backups eq 'decline' && $schema;
+	$db->do("CALL $schema.htable_backup(ttl => '1 day')") if $backups eq 'take';
+	return;
+}
+
+sub create_extension
+{
+	my ($db, $backups) = @_;
+	$db->do('CREATE EXTENSION htable_fdw');
+	return decide_backups($db, $backups);
 }
 
 # A foreign server for the sandbox's HBase, with a mapping for the current user.  Before HBase 2.3
