@@ -10,7 +10,7 @@ use DBD::Pg qw(:async);
 use HTableBulk;
 use HTableGate;
 use HTableLiar;
-use HTableTest qw(explain_text explain_values how_many messages_of put release_is_before sqlstate_of wait_for);
+use HTableTest qw(create_extension explain_text explain_values how_many messages_of put release_is_before sqlstate_of wait_for);
 use HTableUtils qw(outcome);
 use Test::More;
 
@@ -26,13 +26,12 @@ $t->make_server($db, 'gated', hosts => $gate->hosts, release_is_before('2.3') ? 
 $t->htool(HTableLiar::other_cluster('/tap_exclusive', 'spelled'));
 $t->make_server($db, 'spelled', znode_parent => '/tap_exclusive');
 HTableBulk::use_staging($db, 'hbase');
-$_->do(q{LOAD 'htable_fdw'}) for $db, $other;
 $gate->watch(qw(ExecService Multi Mutate Get Scan));
 
 $t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_exclusive_neighbor WITH (FORCE)',
 	'CREATE DATABASE tap_exclusive_neighbor TEMPLATE template0';
 my $neighbor = $t->connect(database => 'tap_exclusive_neighbor');
-$neighbor->do('CREATE EXTENSION htable_fdw');
+create_extension($neighbor);
 $t->make_server($neighbor, 'hbase');
 
 sub declare

@@ -35,7 +35,7 @@ use HTableLossy;
 use HTableRaces qw(allow_race @RACES);
 use HTableSkewed;
 use HTableStatements qw(sql_forms);
-use HTableTest qw(how_many release_is_before);
+use HTableTest qw(create_extension how_many release_is_before);
 use IO::Select;
 use IPC::Open2 ();
 use List::Util qw(any min sum0);
@@ -125,7 +125,7 @@ my $java = IPC::Open2::open2(my $from_java, my $to_java, 'java', '-Xmx256m', spl
 my %tables = map { $_ => $t->table($_) } qw(plain atomic);
 $t->htool_send((map { "create\t$_\tcf" } values %tables), "load\t$tables{atomic}\t" . ENDPOINT);
 my $pg = HTableSkewed->new(deadlock_timeout => '20ms', statement_timeout => '120s',
-	session_preload_libraries => 'htable_fdw', log_min_messages => 'fatal', log_min_error_statement => 'fatal');
+	log_min_messages => 'fatal', log_min_error_statement => 'fatal');
 test_checker();
 $t->htool_wait;
 
@@ -142,7 +142,7 @@ sub ask_java
 sub declare_tables
 {
 	my ($db, $options, $quorum) = @_;
-	$db->do('CREATE EXTENSION htable_fdw');
+	create_extension($db);
 	$t->make_server($db, 'hbase', hosts => $proxy->hosts, quorum => $quorum);
 	for my $name (sort keys %tables)
 	{

@@ -5,7 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(now_ms release_is_before);
+use HTableTest qw(create_extension now_ms release_is_before);
 use HTableUtils qw(outcome);
 use HTableWaits;
 use Test::More;
@@ -16,11 +16,10 @@ plan skip_all => 'the numbers are those of region servers that test filters' if 
 my $t = HTableTest->begin('waits', bare => 1);
 my $db = $t->connect;
 my $meter = HTableWaits->for_sandbox;
-$db->do('CREATE EXTENSION htable_fdw; SET client_min_messages = warning');
+create_extension($db);
+$db->do('SET client_min_messages = warning');
 $t->make_server($db, 'hbase', move_layout => 'cells');
-$db->do(q{LOAD 'htable_fdw'});
 
-# The index makes the moved tables exclusive.
 for my $layout (qw(cells packed))
 {
 	$db->do("ALTER SERVER hbase OPTIONS (SET move_layout '$layout'); CREATE SCHEMA $layout;"

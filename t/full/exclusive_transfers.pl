@@ -24,7 +24,7 @@ use lib "$FindBin::RealBin/../lib";
 use HTableCluster;
 use HTableEvents qw(one_line);
 use HTableNode qw(eventually);
-use HTableTest qw(now_ms);
+use HTableTest qw(decide_backups now_ms);
 use HTableWorkers;
 use Test::More;
 use Time::HiRes qw(sleep);
@@ -34,7 +34,7 @@ use constant { SESSIONS => 6, ACCOUNTS => 20, LARGE => 50_000, BATCH => 100, PRO
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my $cluster = HTableCluster->new;
 my $t = HTableTest->begin('exclusive_transfers', bare => 1);
-my $pg = HTableNode->new('app', shared_preload_libraries => '');
+my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '');
 my $dir = File::Temp->newdir;
 my @accounts = qw(checking savings);
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
@@ -161,7 +161,7 @@ sub synchronous_standby
 
 for my $round (1 .. $ENV{HTABLE_TEST_FAILOVERS} // 10)
 {
-	my $standby = synchronous_standby(shared_preload_libraries => '');
+	my $standby = synchronous_standby('htable_fdw.mirror_database' => '');
 	resumes();
 	my $large = $round == 1 && start_large_update();
 	$pg->finish;
@@ -219,6 +219,7 @@ $pg->run('CREATE DATABASE second');
 for my $db (map { $pg->session($_) } @databases)
 {
 	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw; CREATE TABLE receipt (k text)');
+	decide_backups($db);
 	$t->make_server($db, 'hbase', operation_timeout => '2s');
 	$db->do("CREATE FOREIGN TABLE $_ ($key, n int) SERVER hbase OPTIONS (table_name '" . $t->table($_)
 		. "', family 'cf', exclusive 'true')") for @sides;

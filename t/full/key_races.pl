@@ -19,11 +19,10 @@ use Test::More;
 
 my $cluster = HTableCluster->new;
 my $t = HTableTest->begin('key_races', bare => 1);
-my $pg = HTableNode->new('app', shared_preload_libraries => '', deadlock_timeout => '20ms');
+my $pg = HTableNode->new('app', deadlock_timeout => '20ms');
 my @tables = qw(feed entry file pin);
 
-# SERIALIZABLE refuses writes unless the option "mvcc" is set.
-$t->make_server($pg->db, 'hbase', operation_timeout => '2s', mvcc => $ENV{HTABLE_TEST_MVCC} || 'off');
+$t->make_server($pg->db, 'hbase', operation_timeout => '2s');
 $pg->run(<<'SQL', map { "SELECT htable_move('$_', 'hbase', '" . $t->table("$_$$") . q{')} } qw(entry file));
 CREATE TABLE feed (id serial PRIMARY KEY, up int);
 CREATE TABLE entry (id serial PRIMARY KEY, up int REFERENCES feed ON DELETE CASCADE);

@@ -40,7 +40,7 @@ sub start_server
 	my %settings = @_;
 	my $port = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 1)->sockport;
 	my $pg = HTableSkewed->new(%settings, listen_addresses => '127.0.0.1', port => $port,
-		max_parallel_workers_per_gather => 0, session_preload_libraries => 'htable_fdw,auto_explain',
+		max_parallel_workers_per_gather => 0, session_preload_libraries => 'auto_explain',
 		'auto_explain.log_min_duration' => 0, map { ("auto_explain.log_$_" => 'on') } qw(analyze verbose));
 	$pg->start(0);
 	return { pg => $pg, port => $port };

@@ -16,7 +16,7 @@ use Time::HiRes qw(sleep);
 use constant { SESSIONS => 4, ACCOUNTS => 10 };
 
 my $t = HTableTest->begin('crashes', bare => 1);
-my $pg = HTableNode->new('app', shared_preload_libraries => '', log_line_prefix => '%e ');
+my $pg = HTableNode->without_preloading('app', log_line_prefix => '%e ');
 my @tables = qw(checking savings);
 srand($ENV{HTABLE_TEST_SEED} // 1);
 $t->make_server($pg->db, 'hbase');

@@ -26,6 +26,7 @@ sub new
 	my $db = $self->{db} = $t->connect;
 	$db->do('SET client_min_messages = warning');
 	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw');
+	HTableTest::decide_backups($db);
 	$db->do("CREATE SERVER $name FOREIGN DATA WRAPPER htable_fdw OPTIONS (bootstrap '$address', hosts 'a=127.0.0.1')");
 	$db->do("CREATE USER MAPPING FOR PUBLIC SERVER $name");
 	$db->do("CREATE SCHEMA $name; GRANT USAGE ON SCHEMA $name TO PUBLIC; SET search_path = $name, public");

@@ -47,7 +47,7 @@ sub new
 	my $home = File::Temp->newdir('htable_skewed.XXXXXX', TMPDIR => 1);
 	chown((getpwnam $ENV{PG_OS_USER})[ 2, 3 ], "$home") if $> == 0;
 	%settings = (listen_addresses => '', port => 5432, unix_socket_directories => "$home", fsync => 'off',
-		timezone => 'UTC', log_timezone => 'UTC', %settings);
+		timezone => 'UTC', log_timezone => 'UTC', shared_preload_libraries => 'htable_fdw', %settings);
 	my $self = bless { home => $home, owner => $$, settings => \%settings }, $class;
 	weaken($all[@all] = $self);
 	waitpid $self->_spawn(qw(initdb -D data -U postgres --auth=trust --locale=C.UTF-8 --no-sync)), 0;

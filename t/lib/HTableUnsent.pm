@@ -12,13 +12,12 @@ use strict;
 use warnings;
 
 use HTableNode;
-use HTableTest qw(messages_of);
+use HTableTest qw(decide_backups messages_of);
 
 use constant TIMESTAMP_LIMIT => 'hbase.hregion.keyvalue.timestamp.slop.millisecs';
 
-# Only sessions load the library.
-use constant SETTINGS => (shared_preload_libraries => '', session_preload_libraries => 'htable_fdw',
-	'htable_fdw.mirror_database' => undef, 'htable_fdw.mirror_address' => undef);
+# The server has no mirrors.
+use constant SETTINGS => ('htable_fdw.mirror_database' => undef, 'htable_fdw.mirror_address' => undef);
 
 sub new
 {
@@ -34,6 +33,7 @@ sub declare
 {
 	my ($self, $db) = @_;
 	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw');
+	decide_backups($db);
 	$self->{t}->make_server($db, 'hbase');
 	$db->do(qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C", note text) SERVER hbase}
 		. " OPTIONS (table_name '$self->{hbase}{$_}', family 'cf', row_marker 'cf:_', exclusive 'on')")

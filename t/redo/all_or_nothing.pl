@@ -12,7 +12,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
 use HTableNode qw(eventually);
-use HTableTest qw(messages_of put);
+use HTableTest qw(create_extension messages_of put);
 use HTableUtils qw(outcome state_of);
 use Test::More;
 
@@ -42,7 +42,7 @@ declare($pg->db, @$_) for [qw(debit debit direct)], [qw(credit credit gated)], [
 $pg->run('CREATE TABLE audit (n int)', 'CREATE DATABASE neighbor', 'CREATE ROLE reader', 'CREATE ROLE clerk',
 	'CREATE ROLE mighty BYPASSRLS IN ROLE pg_write_all_data', 'GRANT ALL ON debit, credit, audit TO PUBLIC',
 	map { "CREATE USER MAPPING FOR PUBLIC SERVER $_" } qw(direct gated));
-$pg->session('neighbor')->do('CREATE EXTENSION htable_fdw');
+create_extension($pg->session('neighbor'));
 $t->make_server($pg->session('neighbor'), 'hbase');
 declare($pg->session('neighbor'), qw(theirs credit hbase));
 
@@ -263,12 +263,12 @@ is(state_of($pg->db, "SET LOCAL ROLE $_"), '42501', "BYPASSRLS shows nothing: $_
 	for "backup; $search", 'reader; TABLE window_on_redo', 'mighty; COPY htable_redo TO STDOUT',
 	map {"mighty; SELECT $_ FROM htable_redo r"} qw(keys items r);
 cmp_ok($pg->value('SET LOCAL ROLE mighty; SELECT count(id) FROM htable_redo'), '>', 0, '... but the other columns');
-$pg->run('DROP VIEW window_on_redo', 'ALTER DATABASE app SET session_preload_libraries = plpgsql');
+$pg->run('DROP VIEW window_on_redo');
 is(state_of($pg->session, "SET LOCAL ROLE backup; $search"), '42501', 'a query loads the library for that');
 $pg->run('CREATE SCHEMA tools', 'ALTER EXTENSION htable_fdw SET SCHEMA tools');
 is(state_of($pg->session, "SET LOCAL ROLE backup; SET LOCAL search_path = tools; $search"), '42501',
 	'... also after the extension has moved');
-$pg->run('ALTER EXTENSION htable_fdw SET SCHEMA public', 'ALTER DATABASE app RESET session_preload_libraries');
+$pg->run('ALTER EXTENSION htable_fdw SET SCHEMA public');
 $pg->run('REVOKE EXECUTE ON FUNCTION htable_fdw_version FROM PUBLIC');
 is(state_of($pg->session, q{SET ROLE reader; INSERT INTO debit VALUES ('p1'), ('p2')}), '',
 	'COMMIT needs no privilege for the function that loads it');

@@ -84,10 +84,12 @@ is(join('', map { my $db = $_; sqlstate_of($db, sub { $db->pg_result }) } $dropp
 	'debit credit', '... and both statements succeed');
 $pg->run('DROP DATABASE doomed WITH (FORCE)');
 
-$pg->run('CREATE DATABASE doomed', q{ALTER DATABASE doomed SET session_preload_libraries = plpgsql});
+$pg->run('CREATE DATABASE doomed');
 $u->refuse(1);
 $u->transfer($u->declare($pg->session('doomed')));
+$pg->preload(0);
 is(state_of($pg->session('doomed'), 'DROP SERVER hbase CASCADE'), '55006', 'DROP SERVER loads the library by itself');
+$pg->preload(1);
 $pg->session('doomed')->do('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
 is(state_of($pg->db, 'DROP DATABASE doomed'), '', 'the worker does not hold up DROP DATABASE');
 
@@ -194,7 +196,7 @@ $pg->run('DROP INDEX credit_note_idx');
 $_->finish for $older, values %copies;
 
 # Without preloading, the first session that loads the library starts the search for unsent COMMITs.
-my $young = HTableNode->new('young', shared_preload_libraries => '');
+my $young = HTableNode->without_preloading('young');
 $young->stop;
 $young->start;
 my $dropper = $young->session;

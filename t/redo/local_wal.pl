@@ -12,7 +12,7 @@ use HTableTest;
 use Test::More;
 
 my $t = HTableTest->begin('local_wal', bare => 1);
-my $pg = HTableNode->new('app', shared_preload_libraries => '', autovacuum => 'off', wal_writer_delay => '10s');
+my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off', wal_writer_delay => '10s');
 my $table = $t->table('t');
 my @modes = qw(through transaction bulk);
 $t->htool("create\t$table\tcf");

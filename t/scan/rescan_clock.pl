@@ -6,7 +6,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSkewed;
-use HTableTest qw(explain_values);
+use HTableTest qw(create_extension explain_values);
 use HTableUtils qw(outcome plan_of plan_values);
 use List::Util qw(sum0);
 use Test::More;
@@ -17,12 +17,12 @@ use constant ROWS => 20_000;
 plan skip_all => 'the private server does not log in by Kerberos' if $ENV{HTABLE_KEYTABS};
 
 my $t = HTableTest->begin('rescan_clock', bare => 1);
-my $pg = HTableSkewed->new(session_preload_libraries => 'htable_fdw', jit => 'off', autovacuum => 'off',
+my $pg = HTableSkewed->new(jit => 'off', autovacuum => 'off',
 	max_parallel_workers_per_gather => 0, default_statistics_target => 1000);
 my $hbase = $t->table('orders');
 $pg->start(0);
 my $db = $pg->session;
-$db->do('CREATE EXTENSION htable_fdw');
+create_extension($db);
 $t->make_server($db, 'hbase');
 
 # Each colour occurs among the first rows.  Each seller has 100 consecutive orders, and each firm 200.

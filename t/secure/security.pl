@@ -9,7 +9,7 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put now_ms wait_for sqlstate_of child_processes descriptors memory_kb explain_text release_is_alpha);
+use HTableTest qw(child_processes create_extension descriptors explain_text memory_kb now_ms put release_is_alpha sqlstate_of wait_for);
 use HTableUtils qw(plan_values);
 use IO::Socket::INET;
 use Test::More;
@@ -19,7 +19,7 @@ my $keytabs = $ENV{HTABLE_KEYTABS} // plan(skip_all => 'this sandbox is open');
 my $realm = $ENV{HTABLE_REALM};
 my $t = HTableTest->begin('security', bare => 1);
 my $db = $t->connect;
-$db->do('CREATE EXTENSION htable_fdw');
+create_extension($db);
 
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta;b",

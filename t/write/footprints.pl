@@ -20,7 +20,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSkewed;
-use HTableTest qw(now_ms put release_is_before);
+use HTableTest qw(create_extension now_ms put release_is_before);
 use HTableUtils qw(state_of);
 use List::Util qw(first pairs);
 use Test::More;
@@ -83,12 +83,12 @@ my @prefixes = map { sprintf '%03d', $_ } 0 .. @runs + SPARE_RUNS;
 $t->htool_send("create\t$table\tcf,VERSIONS=10;mob,VERSIONS=10,IS_MOB=true,MOB_THRESHOLD=5",
 	(map { prepared_rows($_) } @prefixes), "flush\t$table", (map { prepared_markers($_) } @prefixes),
 	"dump-raw\t$table");
-my $pg = HTableSkewed->new(session_preload_libraries => 'htable_fdw', log_min_messages => 'fatal', autovacuum => 'off');
+my $pg = HTableSkewed->new(log_min_messages => 'fatal', autovacuum => 'off');
 $pg->start(SKEW_MS);
 my %is_prepared = map { $_ => 1 } $t->htool_wait;
 
 my $db = $pg->session;
-$db->do('CREATE EXTENSION htable_fdw');
+create_extension($db);
 $t->make_server($db, 'hbase');
 my ($at, $map) = ("at bigint OPTIONS (column ':timestamp')", "m jsonb OPTIONS (column 'cf:m*')");
 my ($marked, $upsert) = ("family 'cf', row_marker 'cf:_'", "insert_mode 'upsert'");

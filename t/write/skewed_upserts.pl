@@ -8,13 +8,13 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableRpcs qw(rpcs_of);
 use HTableSkewed;
-use HTableTest;
+use HTableTest qw(create_extension);
 use HTableUtils qw(outcome);
 use Test::More;
 use Time::HiRes qw(sleep);
 
 my $t = HTableTest->begin('skewed_upserts');
-my $pg = HTableSkewed->new(session_preload_libraries => 'htable_fdw');
+my $pg = HTableSkewed->new;
 my %table = map { $_ => $t->table($_) } qw(exclusive shared);
 my $columns = q{k text OPTIONS (column ':key'), n int, m int};
 my $through = 'SET LOCAL htable_fdw.write_mode = through;';
@@ -23,7 +23,7 @@ my $rows = 0;
 $t->htool(map { "create\t$_\tcf,KEEP_DELETED_CELLS=TRUE" } values %table);
 $pg->start(900);
 my $db = $pg->session;
-$db->do('CREATE EXTENSION htable_fdw');
+create_extension($db);
 $t->make_server($db, 'hbase');
 $db->do("CREATE FOREIGN TABLE $_->[0] SERVER hbase OPTIONS (table_name '$table{$_->[1]}', family 'cf', $_->[2])")
 	for [ "t ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive', "exclusive 'on'" ],
