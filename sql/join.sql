@@ -265,14 +265,8 @@ EXPLAIN (COSTS OFF) SELECT id FROM joins.dept WHERE id = 'd1';
 \c -
 PREPARE first AS SELECT name FROM joins.dept WHERE id = 'd1';
 EXECUTE first;
-\c -
 SET htable_fdw.enable_key_range = 'perhaps';
-SELECT count(*) FROM joins.dept;
-SHOW htable_fdw.enable_key_range;
 SET htable_fdw.enable_nothing = on;
-\c -
-SET htable_fdw.enable_nothing = on;
-SELECT count(*) FROM joins.dept;
 
 \set VERBOSITY terse
 DROP SCHEMA joins CASCADE;

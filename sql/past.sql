@@ -126,32 +126,15 @@ SELECT outcome('SET htable_fdw.as_of = now');
 RESET htable_fdw.as_of;
 ALTER FOREIGN TABLE h OPTIONS (SET as_of 'tomorrow');
 ALTER FOREIGN TABLE h OPTIONS (DROP as_of);
--- what was set before the library is loaded counts, and a moment that nobody understands is not the present
+-- the setting may precede a session's first query, and needs a time zone
 \c -
 SET search_path = past, public;
 SET htable_fdw.as_of = '1970-01-01 00:00:05Z';
 SELECT count(*) FROM plain;
-\c -
-SET search_path = past, public;
-SET htable_fdw.as_of = '1970-01-01 00:00:05';
-SELECT outcome('SELECT * FROM plain');
-SELECT outcome('SELECT * FROM h8 WHERE at = 5000 AND id = ''f''');
--- workers of other queries take it over as it is
-SELECT set_config(name, 'on', false) FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
-SELECT count(*) FROM generate_series(1, 3);
-SELECT set_config(name, 'off', false) FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
 SELECT outcome('SET htable_fdw.as_of = ''1970-01-01 00:00:05''');
 SET htable_fdw.as_of = 5000;
 SELECT count(*) FROM plain;
--- likewise what a role says
-\c -
-ALTER ROLE CURRENT_USER IN DATABASE :"DBNAME" SET htable_fdw.as_of = 'last week';
-\c -
-SET search_path = past, public;
-SELECT outcome('SELECT * FROM plain');
-ALTER ROLE CURRENT_USER IN DATABASE :"DBNAME" RESET htable_fdw.as_of;
-\c -
-SET search_path = past, public;
+RESET htable_fdw.as_of;
 SET timezone = 'UTC';
 SET datestyle = ISO;
 

@@ -34,7 +34,7 @@ for my $sql ($page,
 	like(plan_of($db, $sql), qr/Index Cond/, "the index serves $sql");
 	unlike(plan_of($without, $sql), qr/Index Cond/, '... unless that is turned off');
 }
-cmp_ok(examined(plan_of($t->connect, $page)), '<=', 200, 'a page reads few rows, even if it loads the library');
+cmp_ok(examined(plan_of($t->connect, $page)), '<=', 200, 'a page reads few rows, also as the first statement');
 unlike(plan_of($db, $page =~ s/sale/twin.sale/r), qr/Index Cond/, 'a statement without a foreign table keeps its plan');
 like(plan_of($db, q{SELECT FROM sale f JOIN paged l USING (k) WHERE f.k = 'a1003' AND (l.n, l.tag) > (5, '')}),
 	qr/Index Cond: .*ROW/, 'a comparison of later columns stays in the index')

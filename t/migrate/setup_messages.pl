@@ -43,9 +43,7 @@ like(said(server(q{"zookeeper.znode.parent" '/h'})), qr/HINT: .*"znode_parent"/,
 is(said("ALTER SERVER hbase OPTIONS (SET quorum '$quorum, $quorum ')", table($key), 'TABLE t'), '',
 	'a quorum may have spaces');
 unlike(said(server("quorum '$quorum'")), qr/ROLLBACK|ERROR|WARNING/, 'the default write mode needs no warning');
-is(scalar(() = said(server("quorum '$quorum'")) =~ /session_preload_libraries/),
-	$t->{guard}->selectrow_array("SELECT (count(*) = 0)::int FROM pg_settings"
-		. " WHERE name ~ 'preload_libraries' AND setting ~ 'htable_fdw'"), 'preloading, if it is missing');
+unlike(said(server("quorum '$quorum'")), qr/preload/, '... and a preloaded library no notice');
 like(said(server("quorum '$quorum'"), "SELECT htable_list_tables('s')"), qr/HINT: .*CREATE USER MAPPING/,
 	'a missing user mapping');
 
@@ -110,15 +108,6 @@ my $move_owned = "SELECT htable_move('o', 'hbase', '$moved')";
 my ($grants) = said(@owner, $move_owned) =~ /HINT: .*?(GRANT .*;)/;
 like(said(@owner, $grants, $move_owned), qr/already exists/, "one hint lets a table's owner reach HBase");
 like(said(server(q{config 'hbase-site.xml'})), qr/HINT: .*CREATE SERVER .*quorum/, 'the option config');
-
-$db->do("ALTER DATABASE $db->{pg_db} SET session_preload_libraries = 'plpgsql', 'dict_snowball'");
-SKIP:
-{
-	skip 'the server preloads the library', 1 if $db->selectrow_array('SHOW shared_preload_libraries') =~ /htable_fdw/;
-	$db->do(said(server("quorum '$quorum'")) =~ /(ALTER DATABASE .*;)/);
-	is($t->connect->selectrow_array('SHOW session_preload_libraries'), 'plpgsql, dict_snowball, htable_fdw',
-		'the hint on preloading keeps other libraries');
-}
 $db->disconnect;
 
 $t->finish;

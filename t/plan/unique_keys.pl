@@ -7,6 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMerge qw(begin_merging make_table same refused);
+use HTableNode;
 use HTableTest;
 use HTableUtils qw(outcome);
 use List::Util qw(min);
@@ -205,7 +206,8 @@ for my $form (sort keys %prepared)
 
 # ---- local tables ----
 
-$db->do(<<'SQL');
+my $pg = HTableNode->without_preloading('app');
+$pg->run(<<'SQL');
 CREATE TABLE many (k int PRIMARY KEY, n int) PARTITION BY LIST (k);
 DO $$ BEGIN FOR i IN 1 .. 300 LOOP
 	EXECUTE format('CREATE TABLE many%s PARTITION OF many FOR VALUES IN (%1$s)', i); END LOOP; END $$;
@@ -215,7 +217,7 @@ SQL
 sub catalog_rows
 {
 	my ($sql, $load) = @_;
-	my $new = $t->connect;
+	my $new = $pg->session;
 	my $count = q{SELECT sum(pg_stat_get_xact_tuples_fetched(r) + pg_stat_get_xact_tuples_returned(r))
 		FROM unnest('{pg_class,pg_inherits,pg_class_oid_index,pg_inherits_parent_index}'::regclass[]) AS r};
 	$new->do($_) for $load ? q{LOAD 'htable_fdw'} : (), 'BEGIN', $count;
@@ -231,7 +233,7 @@ for my $form (sort keys %local)
 {
 	my $sql = $local{$form} =~ s/INTO t/INTO many AS t/r;
 
-	# The DDL of other tests can reset a session's caches, which adds rows to one count.
+	# Autovacuum can reset a session's caches, which adds rows to one count.
 	my ($plain, $loaded) = map { my $load = $_; min(map { catalog_rows($sql, $load) } 1 .. 3) } 0, 1;
 	cmp_ok($loaded - $plain, '<', 20, "planning $form reads no more than the first of 300 local partitions");
 }

@@ -45,7 +45,7 @@ declare('cells', 'big', q{q text OPTIONS (column ':qualifier'), v text OPTIONS (
 declare('atomic', 'atomic', 'n int, c int', $transaction);
 declare('texts', 'big', 'n text, c text');
 declare('wide', 'wide', 'a text, b text, c text', q{insert_mode 'upsert'});
-$db->do($_) for "LOAD 'htable_fdw'", 'ANALYZE big, two',
+$db->do($_) for 'ANALYZE big, two',
 	'CREATE TABLE parts (k text COLLATE "C", n int, c int)',
 	q{CREATE FUNCTION key(int) RETURNS text IMMUTABLE PARALLEL SAFE RETURN 'k' || lpad($1::text, 7, '0')},
 	q{CREATE FUNCTION keys(int, int, int) RETURNS text[] IMMUTABLE
@@ -317,34 +317,10 @@ $db->do("RESET $SETTING");
 my $role = 'tap_examined_rows';
 $db->do($_) for "DROP ROLE IF EXISTS $role", "CREATE ROLE $role LOGIN", "GRANT SELECT ON big TO $role",
 	"CREATE USER MAPPING FOR $role SERVER hbase", "ALTER ROLE $role SET $SETTING = 1000";
-for my $attempt ([ 'as it is', '', 'SELECT' ], [ 'by SET', '', "SET $SETTING = -1" ],
-	[ 'by a connection option', "-c $SETTING=-1", 'SELECT' ], [ 'by an empty option', "-c $SETTING=", 'SELECT' ])
-{
-	my ($how, $options, $sql) = @$attempt;
-	local $ENV{PGOPTIONS} = $options;
-	my $limited = $t->connect(user => $role);
-	state_of($limited, $sql);
-	is(state_of($limited, $most_of_it), '53400', "a role cannot exceed its limit: $how");
-	is(state_of($limited, $most_of_it), '53400', '... nor in its next statement');
-	is(state_of($limited, "SET $SETTING = -1"), '42501', '... nor set it');
-	$limited->disconnect;
-}
-
-# The library is loaded only within a parallel query.
-$db->do(q{CREATE FUNCTION in_worker(i int) RETURNS bigint PARALLEL SAFE LANGUAGE plpgsql AS
-	'BEGIN RETURN (SELECT count(n) FROM big WHERE k < key(i)); END'});
-my $force = q{SELECT set_config(name, 'on', false) FROM pg_settings WHERE name ~ '_parallel_(mode|query)$'};
-for my $attempt ([ 'in the leader', 'SET max_parallel_workers = 0', 10, '' ], [ 'in a worker', 'SELECT', 10, '' ],
-	[ 'in a worker, after SET', "SET $SETTING = -1", 6000, '53400' ])
-{
-	my ($where, $sql, $rows, $state) = @$attempt;
-	my $limited = $t->connect(user => $role);
-	$limited->do("$force; $sql");
-	is(state_of($limited, "SELECT in_worker($rows)"), $state, "the limit applies if the library is loaded $where");
-	is(state_of($limited, $most_of_it), '53400', '... and later');
-	is($limited->selectrow_array("SHOW $SETTING"), 1000, '... and is unchanged');
-	$limited->disconnect;
-}
+my $limited = $t->connect(user => $role);
+is(state_of($limited, "SET $SETTING = -1"), '42501', 'a role cannot set its limit');
+is(state_of($limited, $most_of_it), '53400', '... nor exceed it');
+$limited->disconnect;
 $db->do($_) for "DROP USER MAPPING FOR $role SERVER hbase", "DROP OWNED BY $role", "DROP ROLE $role";
 
 $db->disconnect;

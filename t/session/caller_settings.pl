@@ -6,17 +6,20 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
+use HTableNode;
 use HTableTest qw(put sqlstate_of);
 use Test::More;
 
 plan skip_all => "the test's roles have no permissions in a secured HBase" if $ENV{HTABLE_KEYTABS};
 
-my $t = HTableTest->begin('caller_settings');
+my $t = HTableTest->begin('caller_settings', bare => 1);
+my $pg = HTableNode->without_preloading('app');
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf,VERSIONS=5", put($table, 'a', 'cf', 'v', 'past', 1000),
 	put($table, 'a', 'cf', 'v', 'present', 2000));
 my ($owner, $caller) = qw(tap_settings_owner tap_settings_caller);
-my $db = $t->connect;
+my $db = $pg->db;
+$t->make_server($db, 'hbase');
 HTableBulk::use_staging($db, 'hbase');
 
 my $foreign = qq{(k text OPTIONS (column ':key') COLLATE "C", v text)}
@@ -30,7 +33,7 @@ my $reports = q{RETURNS trigger LANGUAGE plpgsql AS $$
 
 # The caller has no privileges on the tables "hidden" and "secret".
 $db->do(<<"SQL");
-DROP ROLE IF EXISTS $owner, $caller; CREATE ROLE $owner; CREATE ROLE $caller;
+CREATE ROLE $owner; CREATE ROLE $caller;
 CREATE USER MAPPING FOR PUBLIC SERVER hbase; GRANT USAGE ON FOREIGN SERVER hbase TO $owner;
 GRANT CREATE ON SCHEMA public TO PUBLIC;
 SET ROLE $owner;
@@ -76,12 +79,13 @@ my $warnings;
 # Runs statements as the caller in a new session, and returns what they select, or their SQLSTATEs.
 sub as_caller
 {
-	my ($preloads, @statements) = @_;
-	my $session = $t->connect(PrintWarn => 1);
+	my ($loads_first, @statements) = @_;
+	my $session = $pg->session;
 	my @results;
+	$session->{PrintWarn} = 1;
 	$warnings = '';
 	local $SIG{__WARN__} = sub { $warnings .= $_[0] };
-	for my $sql ($preloads ? "LOAD 'htable_fdw'" : (), "SET SESSION AUTHORIZATION $caller", @statements)
+	for my $sql ($loads_first ? "LOAD 'htable_fdw'" : (), "SET SESSION AUTHORIZATION $caller", @statements)
 	{
 		my $handle = $session->prepare($sql);
 		my $state = sqlstate_of($session, sub { $handle->execute });
@@ -172,11 +176,10 @@ my $upsert = q{INSERT INTO direct VALUES ('b', 'new') ON CONFLICT (k) DO UPDATE 
 is(as_caller(1, 'SET htable_fdw.enable_blind_upsert = off', $upsert, as_definer($upsert),
 	"SELECT v FROM open WHERE k = 'b'"), '0A000 new', "a switch fails the caller's upsert, and not a definer's");
 
-$db->do("ALTER DATABASE $t->{database} SET htable_fdw.write_mode = transaction");
+$db->do("ALTER DATABASE app SET htable_fdw.write_mode = transaction");
 check("the database's default applies to a definer, whatever the caller sets", 'transaction through',
 	'SET htable_fdw.write_mode = options', q{SELECT definers_mode('direct'), mode_of('direct')});
 
-$db->do("DROP OWNED BY $owner, $caller CASCADE; DROP ROLE $owner, $caller");
-$db->disconnect;
+$pg->finish;
 $t->finish;
 done_testing;

@@ -1,5 +1,5 @@
-# concurrent_upserts.pl - upserts of many sessions at once lose no sum; the library must be loaded
-# first, and says so; MERGE works through a view from PostgreSQL 17 on.
+# concurrent_upserts.pl - upserts of many sessions at once lose no sum; one may be the first statement
+# of a session; MERGE works through a view from PostgreSQL 17 on.
 use strict;
 use warnings;
 
@@ -56,16 +56,8 @@ sub told
 	return $said;
 }
 
-my $preloaded = $db->selectrow_array(q{SELECT current_setting('shared_preload_libraries') ~ 'htable_fdw'});
-SKIP:
-{
-	skip 'the server has loaded the library', 2 if $preloaded;
-	is(fresh($upsert), '42P10', 'an upsert is refused where nothing has loaded the library');
-	like(told(), qr/session_preload_libraries/, '... and htable_check_table says how to load it');
-}
-$db->do("ALTER DATABASE $db->{pg_db} SET session_preload_libraries = 'htable_fdw'");
-is(fresh($upsert), '', 'the first statement of a session may be one where the database loads it');
-is(told(), '', '... and nothing is said then');
+is(fresh($upsert), '', 'an upsert may be the first statement of a session');
+is(told(), '', '... and htable_check_table has no objection');
 
 # ---- sessions ----
 
