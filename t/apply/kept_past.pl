@@ -22,7 +22,7 @@ my $at = q{at bigint OPTIONS (column ':timestamp')};
 my %table = map { $_ => $t->table($_) } qw(through transaction exclusive bulk rows);
 srand($ENV{HTABLE_TEST_SEED} // 1);
 $t->htool(map { "create\t$_\tcf,$keeps;m,$keeps;plain" } values %table);
-$db->do($_) for "LOAD 'htable_fdw'", 'SET client_min_messages = warning';
+$db->do('SET client_min_messages = warning');
 HTableBulk::use_staging($db, 'hbase');
 
 sub declare

@@ -16,7 +16,7 @@ my $t = HTableTest->begin('lost_updates');
 my ($db, $other) = map { $t->connect } 1, 2;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf,VERSIONS=3;attr;unseen");
-$_->do('SET client_min_messages = error'), $_->do("LOAD 'htable_fdw'") for $db, $other;
+$_->do('SET client_min_messages = error') for $db, $other;
 $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 my $key = q{k text OPTIONS (column ':key') COLLATE "C" NOT NULL};
 my $options = "table_name '$table', family 'cf', row_marker 'cf:_'";

@@ -19,7 +19,6 @@ my $gate = HTableGate->for_sandbox;
 my ($key, $time) = (q{k text OPTIONS (column ':key') COLLATE "C"}, q{at bigint OPTIONS (column ':timestamp')});
 my $case = 0;
 $t->make_server($db, 'gated', hosts => $gate->hosts);
-$db->do(q{LOAD 'htable_fdw'});
 $gate->watch(qw(ExecService Multi Mutate Get));
 
 # Runs SQL, in which "@" is the key of a new row, and "#" that of a row in another region.  Before each attempt to write

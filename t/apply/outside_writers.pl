@@ -19,7 +19,6 @@ my $upsert = q{INSERT INTO t VALUES %s ON CONFLICT (k) DO UPDATE SET a = EXCLUDE
 my ($one, $two) = (q{('@', 'mine', 'mine')}, q{('@', 'mine', 'mine'), ('@+', 'x', 'x')});
 my $case = 0;
 $t->make_server($db, 'gated', hosts => $gate->hosts);
-$db->do(q{LOAD 'htable_fdw'});
 $gate->watch(qw(ExecService Multi Mutate Get Scan));
 
 # Writes two new rows at timestamp $time, by default in 1970, and returns the first key.  The second key is the first

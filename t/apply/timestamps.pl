@@ -19,7 +19,7 @@ my $table = $t->table('rows');
 $t->htool("create\t$table\tcf");
 my $columns = q{k text OPTIONS (column ':key') COLLATE "C" NOT NULL, v text, n bigint OPTIONS (encoding 'binary')};
 my $options = "table_name '$table', family 'cf', row_marker 'cf:_'";
-$db->do($_) for "LOAD 'htable_fdw'", "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
+$db->do($_) for "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
 	"CREATE FOREIGN TABLE t ($columns) SERVER hbase OPTIONS ($options)",
 	"CREATE FOREIGN TABLE late ($columns) SERVER hbase OPTIONS ($options, unique_check 'commit')",
 	"CREATE FOREIGN TABLE loaded ($columns) SERVER hbase OPTIONS ($options, insert_mode 'upsert')",

@@ -15,7 +15,7 @@ my $t = HTableTest->begin('formats');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf");
-$db->do(q{LOAD 'htable_fdw'; SET client_min_messages = error; SET DateStyle = 'SQL, DMY';}
+$db->do(q{SET client_min_messages = error; SET DateStyle = 'SQL, DMY';}
 	. q{ SET TimeZone = 'America/Sao_Paulo';}
 	. q{CREATE TYPE mood AS ENUM ('sad', 'ok', 'glad'); CREATE DOMAIN birthday AS date});
 

@@ -17,7 +17,7 @@ my $t = HTableTest->begin('null_bytes');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf;mob,IS_MOB=true,MOB_THRESHOLD=2");
-$db->do(q{LOAD 'htable_fdw'; SET client_min_messages = error});
+$db->do(q{SET client_min_messages = error});
 HTableBulk::use_staging($db, 'hbase');
 
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};

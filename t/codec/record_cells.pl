@@ -19,7 +19,7 @@ my $t = HTableTest->begin('record_cells');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf,VERSIONS=3;mob,IS_MOB=true,MOB_THRESHOLD=2");
-$db->do("LOAD 'htable_fdw'; SET client_min_messages = warning");
+$db->do("SET client_min_messages = warning");
 my $lake = HTableLanding->new($db);
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
 my $prefix = 0;

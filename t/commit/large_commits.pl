@@ -116,7 +116,7 @@ sub sent_together
 }
 for my $switch (qw(on off))
 {
-	$db->do("LOAD 'htable_fdw'; SET htable_fdw.enable_commit_overlap = $switch");
+	$db->do("SET htable_fdw.enable_commit_overlap = $switch");
 	is(sent_together($_), $switch eq 'on' ? '123' : '1', "with overlap $switch, the " . ($_ ? 'probes' : 'lookups'))
 		for 0, 1;
 }

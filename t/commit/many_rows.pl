@@ -122,7 +122,7 @@ for my $switch (qw(on off))
 }
 
 # Count the reads of a row: they are the RPCs that contain its key but not the value being written.
-$db->do(q{SET htable_fdw.enable_range_filter = off; LOAD 'htable_fdw'; ALTER FOREIGN TABLE buffered ADD t text});
+$db->do(q{SET htable_fdw.enable_range_filter = off; ALTER FOREIGN TABLE buffered ADD t text});
 $area += 2;
 for ([ INSERT => 'first', '' ], [ 'a blind upsert' => 'second', 'ON CONFLICT (k) DO UPDATE SET t = EXCLUDED.t' ])
 {

@@ -17,7 +17,6 @@ my ($python, $older) = map { $ENV{$_} // BAIL_OUT("$_ is not set: run ./sandbox 
 my ($t, $twin) = map { HTableTest->begin($_) } qw(application_keys application_keys_twin);
 my $dir = File::Temp->newdir;
 local @ENV{qw(MLFLOW_DISABLE_TELEMETRY MLFLOW_ENABLE_ASYNC_TRACE_LOGGING)} = qw(true false);
-$t->connect->do("ALTER DATABASE $t->{database} SET session_preload_libraries = htable_fdw");
 
 my $contents = <<'SQL';
 SELECT relname, query_to_xml('SELECT count(*) FROM ' || oid::regclass, false, true, '')::text FROM pg_class

@@ -36,7 +36,6 @@ sub migrate
 sub begin
 {
 	($table, my ($interpreter, $program, $create)) = @_;
-	$db->do("ALTER DATABASE $t->{database} RESET session_preload_libraries");
 	$pid = open2($responses, $requests, $interpreter, "$FindBin::RealBin/../clients/$program", $t->{database});
 	migrate($create, '');
 	$t->htool("drop\t" . $t->table($table));
@@ -45,7 +44,6 @@ sub begin
 }
 
 sub end { close $requests; return waitpid $pid, 0 }
-sub preload { return $db->do("ALTER DATABASE $t->{database} SET session_preload_libraries = htable_fdw") }
 
 sub is_unique
 {
@@ -67,9 +65,6 @@ begin('app_m', $python, 'django_migrate.py', q{CreateModel('m', [('id', BigAutoF
 	. q{ AddIndex('m', Index(fields=['city'], name='moved'))});
 my $index = q{Index(fields=['city'], name='i')};
 my $drop_constraint = 'ALTER TABLE app_m DROP CONSTRAINT';
-migrate("AddIndex('m', $index)", 'moved', qr/preload/);
-migrate(q{RemoveIndex('m', 'moved')}, 'moved', qr/preload/);
-preload();
 migrate(q{RemoveIndex('m', 'moved')}, '');
 migrate("AddIndex('m', $index)", 'i');
 migrate(q{RenameIndex('m', 'j', 'i')}, 'j');
@@ -103,9 +98,6 @@ end();
 
 begin('users', '/usr/bin/ruby', 'active_record_migrate.rb',
 	'create_table(:users) { |t| t.string :email; t.string :city, index: { name: "moved" } }');
-migrate('add_index :users, :city', 'moved', qr/preload/);
-migrate('remove_index :users, name: "moved"', 'moved', qr/preload/);
-preload();
 migrate('remove_index :users, name: "moved"', '');
 migrate('add_index :users, :city', 'on_city');
 migrate('add_index :users, :city, if_not_exists: true', 'on_city');

@@ -28,7 +28,7 @@ sub begin_merging
 	$hbase_table = $t->table('rows');
 	$t->htool("create\t$hbase_table\tcf");
 	$db = $t->connect;
-	$db->do($_) for 'SET client_min_messages = error', q{LOAD 'htable_fdw'},
+	$db->do($_) for 'SET client_min_messages = error',
 		q{ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')};
 	return $db;
 }

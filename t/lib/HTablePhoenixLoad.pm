@@ -193,7 +193,7 @@ sub _session
 	my $mode = $number % 2 ? 'transaction' : 'through';
 	my %seen;
 	local $SIG{__WARN__} = sub { $seen{errors}{'01000'} //= $_[0] if $_[0] =~ /Phoenix/ };
-	$db->do("LOAD 'htable_fdw'; SET htable_fdw.write_mode = '$mode'; SET deadlock_timeout = '20ms';"
+	$db->do("SET htable_fdw.write_mode = '$mode'; SET deadlock_timeout = '20ms';"
 		. " SET statement_timeout = '120s'");
 	$db->do('CREATE TEMPORARY TABLE twin (LIKE plain, PRIMARY KEY (k))');
 	my @forms = grep { !$self->{whole_rows} || /$WHOLE_ROWS/ } @{ $MODES{$mode} };

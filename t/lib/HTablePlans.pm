@@ -74,7 +74,7 @@ sub make_tables
 	my %db = map { $_ => $t->connect } qw(far near);
 	my $files = $t->{files} = File::Temp->newdir;
 	chmod 0777, "$files";
-	$db{far}->do($_) for "LOAD 'htable_fdw'", "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
+	$db{far}->do($_) for "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
 		"CREATE SERVER files FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$files')",
 		map { 'COPY (' . _rows($_, 40, 2) . ") TO '$files/$_.csv' (FORMAT csv, HEADER)" } 0, 1;
 	$t->htool(join("\t", 'create', $t->table('all'), 'cf', 'large.\x2B\x80\x00\x02', 'plain.\x2B\x80\x00\x00\x14'),

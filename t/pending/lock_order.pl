@@ -15,7 +15,7 @@ my $t = HTableTest->begin('lock_order');
 my ($first, $second, $third) = map { $t->connect } 1 .. 3;
 my $table = $t->table('stock');
 $t->htool("create\t$table\tcf");
-$_->do("LOAD 'htable_fdw'; SET client_min_messages = error") for $first, $second, $third;
+$_->do("SET client_min_messages = error") for $first, $second, $third;
 $first->do("CREATE FOREIGN TABLE stock (id int NOT NULL, n int, m jsonb OPTIONS (column 'cf:m*')) SERVER hbase OPTIONS"
 	. " (table_name '$table', family 'cf', key 'id', encoding 'postgres', row_marker 'cf:_',"
 	. " write_mode 'transaction')");

@@ -20,7 +20,6 @@ for my $schema (keys %db)
 {
 	$other{$schema}->do($_) for "SET search_path = $schema, public", "SET lock_timeout = '5ms'",
 		'SET client_min_messages = error';
-	$_->do("LOAD 'htable_fdw'") for $db{$schema}, $other{$schema};
 	$db{$schema}->do("INSERT INTO one SELECT i, i, 'old' FROM generate_series(1, 3) AS i");
 }
 my ($first, $second) = ($db{far}, $other{far});

@@ -46,7 +46,7 @@ sub foreign_table
 }
 
 $t->htool("create\t$hbase\tf\tordered.\\x2B\\x80\tsigned_b.\\x00\\x00\\x01");
-$db{far}->do($_) for "LOAD 'htable_fdw'", "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')";
+$db{far}->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 $db{$_}->do("CREATE SCHEMA $_; SET search_path = $_, public; SET jit = off; SET client_min_messages = error")
 	for keys %db;
 for my $name (@indexed)

@@ -80,7 +80,7 @@ $db->disconnect;
 sub new_session
 {
 	my $session = $t->connect;
-	$session->do(q{LOAD 'htable_fdw'; SET max_parallel_workers_per_gather = 0; SET timezone = 'UTC'; SET jit = off});
+	$session->do(q{SET max_parallel_workers_per_gather = 0; SET timezone = 'UTC'; SET jit = off});
 	return $session;
 }
 

@@ -63,7 +63,7 @@ my ($shared, $salted) = map { $t->table($_) } qw(shared salted);
 
 $t->htool("create\t$shared\tf\tplain.\\x80\tsigned.\\x00\\x00\\x00\\x01\\x00\\x00\\x01", "create\t$salted\tf\t\\x01");
 $db{$_}->do("CREATE SCHEMA $_; SET search_path = $_, public; SET jit = off; SET timezone = 'UTC'") for keys %db;
-$db{far}->do($_) for "LOAD 'htable_fdw'", "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
+$db{far}->do($_) for "ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')",
 	'SET client_min_messages = error', "CREATE TABLE public.instant AS $instants";
 for my $name (sort keys %tables)
 {

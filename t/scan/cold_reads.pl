@@ -15,8 +15,7 @@ my $t = HTableTest->begin('cold_reads');
 my $db = $t->connect;
 my %table = map { $_ => $t->table($_) } qw(events docs);
 $t->htool("create\t$table{events}\tf,BLOCKSIZE=8192", "create\t$table{docs}\tf;d");
-$db->do($_) for "LOAD 'htable_fdw'",
-	q{CREATE FUNCTION key(int) RETURNS text IMMUTABLE RETURN lpad($1::text, 8, '0')},
+$db->do($_) for q{CREATE FUNCTION key(int) RETURNS text IMMUTABLE RETURN lpad($1::text, 8, '0')},
 	q{CREATE FUNCTION keys(int, int, int) RETURNS text[] IMMUTABLE
 		RETURN ARRAY(SELECT key(i) FROM generate_series($1, $2, $3) AS i)};
 

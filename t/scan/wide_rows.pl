@@ -15,7 +15,6 @@ my $t = HTableTest->begin('wide_rows');
 my $db = $t->connect;
 my %table = map { $_ => $t->table($_) } qw(wide days);
 $t->htool("create\t$table{wide}\tf,BLOCKSIZE=4096;g", "create\t$table{days}\tf,VERSIONS=3\t0500");
-$db->do("LOAD 'htable_fdw'");
 
 sub declare
 {

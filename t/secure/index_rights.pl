@@ -31,7 +31,7 @@ sub session_of
 {
 	my ($user) = @_;
 	my ($session, $role) = ($t->connect, "tap_index_rights_$user");
-	$session->do("DROP ROLE IF EXISTS $role; CREATE ROLE $role SUPERUSER; LOAD 'htable_fdw';"
+	$session->do("DROP ROLE IF EXISTS $role; CREATE ROLE $role SUPERUSER;"
 		. " CREATE USER MAPPING FOR $role SERVER hbase OPTIONS (user '$user'); SET ROLE $role");
 	return $session;
 }

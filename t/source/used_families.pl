@@ -15,7 +15,7 @@ my $rounds = $ENV{HTABLE_TEST_ALL} ? 150 : 6;
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my $t = HTableTest->begin('used_families');
 my $db = $t->connect;
-$db->do($_) for "LOAD 'htable_fdw'", 'SET client_min_messages = error',
+$db->do($_) for 'SET client_min_messages = error',
 	q{CREATE FUNCTION key(int) RETURNS text IMMUTABLE RETURN lpad($1::text, 4, '0')},
 	q{CREATE FUNCTION keys(int, int, int) RETURNS text[] IMMUTABLE
 		RETURN ARRAY(SELECT key(i) FROM generate_series($1, $2, $3) AS i)};

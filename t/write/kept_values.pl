@@ -16,7 +16,6 @@ my $db = $t->connect;
 my $table = $t->table('rows');
 my $key = q{k text OPTIONS (column ':key') COLLATE "C" NOT NULL};
 $t->htool("create\t$table\tcf");
-$db->do("LOAD 'htable_fdw'");
 HTableBulk::use_staging($db, 'hbase');
 
 sub declare

@@ -76,7 +76,6 @@ for my $user (qw(holder other))
 	declare("of_$user", $user, 'labelled');
 }
 declare('upserted', 'holder', 'labelled', q{insert_mode 'upsert'});
-$db->do(q{LOAD 'htable_fdw'});
 
 sub rows { return join ' / ', map { outcome($db, "TABLE of_$_") } qw(holder other) }
 my $rows = 'r,name,secret / r,name,NULL';

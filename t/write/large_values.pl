@@ -17,7 +17,7 @@ my $table = $t->table('docs');
 my %mode = (through => q{write_mode 'through'}, buffered => q{write_mode 'transaction'},
 	exclusive => q{write_mode 'transaction', exclusive 'true'});
 $t->htool("create\t$table\tf");
-$db->do($_) for "LOAD 'htable_fdw'", 'CREATE TABLE twin (k text COLLATE "C" PRIMARY KEY, n int, s text, body text)',
+$db->do($_) for 'CREATE TABLE twin (k text COLLATE "C" PRIMARY KEY, n int, s text, body text)',
 	map { qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C", n int, s text, body text) SERVER hbase
 		OPTIONS (table_name '$table', family 'f', row_marker 'f:_', $mode{$_})} } keys %mode;
 

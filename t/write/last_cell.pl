@@ -16,7 +16,7 @@ my $t = HTableTest->begin('last_cell');
 my $db = $t->connect;
 my $table = $t->table('page');
 $t->htool("create\t$table\tcontent;mark");
-$db->do(q{LOAD 'htable_fdw'; SET client_min_messages = error});
+$db->do(q{SET client_min_messages = error});
 
 my $body = q{body text OPTIONS (column 'content:body')};
 my $document = q{repeat('x', } . BODY_BYTES . ')';

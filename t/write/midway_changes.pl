@@ -14,7 +14,7 @@ my $t = HTableTest->begin('midway_changes');
 my ($db, $other) = map { $t->connect } 1, 2;
 my $table = $t->table('docs');
 $t->htool("create\t$table\tcf");
-$_->do(q{LOAD 'htable_fdw'; SET client_min_messages = error}) for $db, $other;
+$_->do(q{SET client_min_messages = error}) for $db, $other;
 $db->do($_) for qq{CREATE FOREIGN TABLE docs (k int OPTIONS (column ':key'), n int, body text NOT NULL) SERVER hbase
 		OPTIONS (table_name '$table', family 'cf', encoding 'postgres', write_mode 'transaction')},
 	q{INSERT INTO docs SELECT i, 0, repeat('x', 100000) FROM generate_series(1, 5) i}, 'ANALYZE docs',

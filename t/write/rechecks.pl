@@ -39,7 +39,7 @@ sub foreign_table
 for my $side (keys %sessions)
 {
 	my $db = $sessions{$side}[0];
-	$_->do("SET search_path = $side, public; SET client_min_messages = error; SET jit = off; LOAD 'htable_fdw'")
+	$_->do("SET search_path = $side, public; SET client_min_messages = error; SET jit = off")
 		for @{ $sessions{$side} };
 	$db->do("CREATE SCHEMA $side");
 	for my $name (qw(plain exclusive families indexed triggered part1 part2 source))

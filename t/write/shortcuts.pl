@@ -56,7 +56,7 @@ sub alike
 	return;
 }
 
-both("LOAD 'htable_fdw'", "CREATE DOMAIN state AS text DEFAULT 'new'");
+both("CREATE DOMAIN state AS text DEFAULT 'new'");
 
 # ---- an upsert changes only what SET names ----
 
