@@ -12,8 +12,10 @@ from typing import Any
 
 import django
 from django.conf import settings
-from django.db import DatabaseError, connection, migrations, models, transaction
+from django.core.management import call_command
+from django.db import DatabaseError, connection, connections, migrations, models, transaction
 from django.db.migrations.state import ProjectState
+from django.db.models.signals import pre_migrate
 
 import pairs
 
@@ -120,11 +122,58 @@ def odd_tables(moved: Sequence[str], parents: bool) -> object:
     return describe(f"u.{ODD}"), describe(f't"{ODD}')
 
 
+def comment() -> str:
+    """Returns the comment of django_migrations, or an empty string."""
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT obj_description(to_regclass('django_migrations'), 'pg_class')")
+        return cursor.fetchone()[0] or ""
+
+
+def comment_after_migrate(database: str = "default") -> str:
+    """Runs Django's command with the backend of that alias."""
+    call_command("migrate", database=database, verbosity=0)
+    return comment()
+
+
+def check_marker() -> None:
+    """Checks that migrate lets tables with unique constraints be moved."""
+    # The module needs the configured settings.
+    from htable_django.introspection import IntrospectionMixin
+
+    move_types = f"SELECT {SCHEMA}.htable_move('django_content_type', 'hbase', '{DATABASE}_types')"
+    reset()
+    check("Django's own backend leaves no marker", comment_after_migrate("own"), "")
+    check("... so the move is refused", run(move_types), "55000")
+    earlier = "it's 100%s"
+    run(f"COMMENT ON TABLE django_migrations IS $${earlier}$$")
+    run(f"CREATE ROLE {DATABASE}; GRANT ALL ON SCHEMA public TO {DATABASE};"
+        f" GRANT ALL ON ALL TABLES IN SCHEMA public TO {DATABASE}; SET ROLE {DATABASE}")
+    check("a role that does not own the table can still migrate", comment_after_migrate(), earlier)
+    run(f"RESET ROLE; DROP OWNED BY {DATABASE}; DROP ROLE {DATABASE}")
+    marked = comment_after_migrate()
+    check("without new migrations, the backend adds its marker to the comment",
+          (marked.startswith(earlier + "\n"), "htable_django" in marked), (True, True))
+    check("... only once", comment_after_migrate(), marked)
+    check("... and the table is moved", run(move_types), "ok")
+
+    reset()
+    seen: list[str] = []
+    pre_migrate.connect(lambda **_: seen.append(comment()), weak=False)
+    comment_after_migrate()
+    check("the marker precedes the first migration, which may move a table", "htable_django" in seen[0], True)
+
+    reset()
+    own = connections["own"]
+    own.introspection = type("Mixed", (IntrospectionMixin, own.introspection_class), {})(own)
+    check("another backend with the mixin leaves the marker", "htable_django" in comment_after_migrate("own"), True)
+
+
 def main() -> int:
     """Returns the number of failures."""
-    pairs.execute("postgres", f"DROP DATABASE IF EXISTS {DATABASE} WITH (FORCE)", f"CREATE DATABASE {DATABASE}",
-                  f"ALTER DATABASE {DATABASE} SET session_preload_libraries = htable_fdw")
-    settings.configure(DATABASES={"default": {"ENGINE": "htable_django", "NAME": DATABASE}})
+    pairs.execute("postgres", f"DROP DATABASE IF EXISTS {DATABASE} WITH (FORCE)", f"CREATE DATABASE {DATABASE}")
+    settings.configure(DATABASES={"default": {"ENGINE": "htable_django", "NAME": DATABASE},
+                                  "own": {"ENGINE": "django.db.backends.postgresql", "NAME": DATABASE}},
+                       INSTALLED_APPS=["django.contrib.contenttypes"])
     django.setup()
     local, local_odd = story([], False), odd_tables([], False)
     check("without the extension, the migrations remove one constraint after the other",
@@ -133,13 +182,14 @@ def main() -> int:
                    f" FROM {SCHEMA}.htable_list_tables('hbase') WHERE starts_with(table_name, '{DATABASE}_')")
     pairs.execute(DATABASE, f"CREATE SCHEMA {SCHEMA}", f"CREATE EXTENSION htable_fdw SCHEMA {SCHEMA}",
                   "CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS"
-                  f" (quorum '{os.environ['HTABLE_QUORUM']}', move_layout 'packed', unbuilt_indexes 'on')",
-                  "CREATE USER MAPPING FOR PUBLIC SERVER hbase", drop_tables)
+                  f" (quorum '{os.environ['HTABLE_QUORUM']}', unbuilt_indexes 'on')",
+                  "CREATE USER MAPPING FOR PUBLIC SERVER hbase", f"SELECT {SCHEMA}.htable_backup_end()", drop_tables)
     for parents in (False, True):
         for moved in (["app_book"], ["app_old"], ["app_new"], ["app_old", "app_new", "app_book"]):
             check(f"migrations after the move of {moved}, parents {parents}", story(moved, parents), local)
         for moved in ([f'"u.{ODD}"'], [f'"t""{ODD}"']):
             check(f"introspection after the move of {moved}, parents {parents}", odd_tables(moved, parents), local_odd)
+    check_marker()
     reset()
     pairs.execute(DATABASE, drop_tables)
     print(f"1..{len(results)}")

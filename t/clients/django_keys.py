@@ -1,6 +1,7 @@
 """django_keys.py DATABASE STEP - migrates and uses Django's own applications, for t/full/application_keys.pl."""
 
 import sys
+from pathlib import Path
 
 import django
 from django.apps import apps
@@ -27,7 +28,8 @@ def use() -> None:
 
 
 def main() -> None:
-    settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.postgresql", "NAME": sys.argv[1]}},
+    sys.path.append(str(Path(__file__).resolve().parents[2] / "clients" / "django"))
+    settings.configure(DATABASES={"default": {"ENGINE": "htable_django", "NAME": sys.argv[1]}},
                        INSTALLED_APPS=[f"django.contrib.{name}" for name in ("admin", "auth", "contenttypes")])
     django.setup()
     if sys.argv[2] == "use":

@@ -42,8 +42,6 @@ def prepare(
         "postgres",
         f"DROP DATABASE IF EXISTS {database} WITH (FORCE)",
         f"CREATE DATABASE {database}",
-        # ON CONFLICT (key) needs the library to be loaded before planning.
-        f"ALTER DATABASE {database} SET session_preload_libraries = 'htable_fdw'",
     )
     execute(
         database,

@@ -10,6 +10,6 @@ class DatabaseIntrospection(IntrospectionMixin, introspection.DatabaseIntrospect
 
 
 class DatabaseWrapper(base.DatabaseWrapper):  # type: ignore[misc]
-    """Differs from Django's own backend only in its introspection."""
+    """Differs from Django's own backend only in its introspection, which also marks django_migrations."""
 
     introspection_class = DatabaseIntrospection

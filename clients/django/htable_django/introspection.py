@@ -8,10 +8,13 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
+from django.db import connections
 from django.db.backends.utils import CursorWrapper
+from django.db.migrations.recorder import MigrationRecorder
 from django.db.models import Index
+from django.db.models.signals import pre_migrate
 
-from htable_django import definitions
+from htable_django import definitions, marker
 
 if TYPE_CHECKING:
     from django.db.backends.postgresql.introspection import DatabaseIntrospection as Base
@@ -111,3 +114,16 @@ class IntrospectionMixin(Base):  # type: ignore[misc]
         keys = foreign_keys(cursor, table_name).values()
         return {**{key["columns"][0]: key["foreign_key"][::-1] for key in keys},
                 **super().get_relations(cursor, table_name)}
+
+
+def mark_database(using: str, plan: object = None, **_: Any) -> None:
+    """Marks a database whose backend has the mixin.  This precedes the migrations, since one may move a table."""
+    connection = connections[using]
+    if not isinstance(connection.introspection, IntrospectionMixin):
+        return
+    if plan:
+        MigrationRecorder(connection).ensure_schema()
+    marker.mark_migrations(connection)
+
+
+pre_migrate.connect(mark_database)
