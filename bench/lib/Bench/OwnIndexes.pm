@@ -118,11 +118,7 @@ sub create_table
 {
 	my ($side) = @_;
 	ask($side, "CREATE TABLE # $COLUMNS");
-	if (!$side->{phoenix})
-	{
-		ask($side, "SELECT htable_move('#', 'hbase', '" . $t->table($side->{table}) . "')");
-		ask($side, q{ALTER FOREIGN TABLE # OPTIONS (exclusive 'true')});
-	}
+	ask($side, "SELECT htable_move('#', 'hbase', '" . $t->table($side->{table}) . "')") if !$side->{phoenix};
 	return $side->{index} && ask($side, create_index($side));
 }
 
@@ -213,7 +209,7 @@ sub run
 	my ($machine, $deadline) = (machine(), now() + 1000 * $option{seconds});
 	$rows = $option{rows};
 	Bench::Limits::apply_if($rows == ROWS);
-	$t = HTableTest->begin('bench_own_indexes');
+	$t = HTableTest->begin('bench_own_indexes', backups => 'take');
 	$db = $t->connect;
 	$phoenix = Bench::PhoenixSql->start(TIMEOUT_MS, 'phoenix.index.population.wait.time=0');
 	load();

@@ -7,6 +7,7 @@ use File::Temp;
 use List::Util qw(pairs);
 use Time::HiRes qw(sleep);
 
+use Bench::Backups;
 use Bench::Measure qw(now);
 use HTableUtils qw(text_of);
 
@@ -118,21 +119,22 @@ sub small_transactions
 	return @figures;
 }
 
-# Runs pgbench's own script on exclusive tables.  Its history has no key, and stays local.
+# Runs pgbench's own script on moved tables with backups.  Its history has no key, and stays local.
 sub pgbench
 {
 	my ($pg) = @_;
 	my ($where, @names) = ("-h $pg->{home} -p 5432 -U postgres app 2>&1", qw(accounts tellers branches));
 	my @figures;
 	qx{pgbench -i $where};
-	$pg->run("SELECT htable_move('pgbench_$_', 'hbase', '${table}_$_')",
-		"ALTER TABLE pgbench_$_ OPTIONS (exclusive 'true')") for @names;
+	Bench::Backups::take($pg->db);
+	$pg->run("SELECT htable_move('pgbench_$_', 'hbase', '${table}_$_')") for @names;
 	for my $clients (1, 4)
 	{
 		my ($rate) = qx{pgbench -n -c $clients -T 3 $where} =~ /^tps = ([\d.]+)/m;
 		die "pgbench has failed\n" if $?;
 		push @figures, [ "a transaction, -c $clients", 1000 / $rate ];
 	}
+	Bench::Backups::end($pg->db, 'hbase');
 	$pg->run("DROP FOREIGN TABLE pgbench_$_", "SELECT htable_drop_table('hbase', '${table}_$_', true)") for @names;
 	return @figures;
 }
@@ -146,7 +148,9 @@ sub of_size
 		[ "$rows rows, through with the endpoint", "write_mode 'through'", 1, @exact ],
 		[ "$rows rows, through", "write_mode 'through'", 0, @blind ],
 		[ "$rows rows, recommended configuration", "write_mode 'transaction', encoding 'postgres'", 1, @exact ],
-		[ "$rows rows, exclusive", "write_mode 'transaction', encoding 'postgres', exclusive 'true'", 1, @exact ]);
+		# Release 1.11 has no mvcc for a table in cells.
+		[ "$rows rows, exclusive", "write_mode 'transaction', encoding 'postgres', exclusive 'true', mvcc 'off'", 1,
+			@exact ]);
 	for my $has_endpoint (0, 1)
 	{
 		my @head = ("$rows rows, transaction" . ($has_endpoint ? ' with the endpoint' : q{}),

@@ -6,6 +6,8 @@ use warnings;
 
 use File::Temp;
 
+use Bench::Backups;
+
 use constant REGIONS => 4;			# number of regions of orders and of lineitem
 
 my $money = 'numeric(15,2)';
@@ -141,10 +143,10 @@ sub load
 	system($ENV{TPCH_GENERATOR}, '--scale-factor', $scale, '--output-dir', "$folder") == 0
 		or die "the generator failed\n";
 	$db->do($_) for 'CREATE EXTENSION IF NOT EXISTS htable_fdw', 'DROP SERVER IF EXISTS tpch CASCADE',
-		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}'"
-		. ($option{packed} ? ", move_layout 'packed')" : ')'),
+		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}')",
 		'CREATE USER MAPPING FOR CURRENT_USER SERVER tpch',
 		map { ("DROP SCHEMA IF EXISTS tpch_$_ CASCADE", "CREATE SCHEMA tpch_$_") } qw(local foreign packed phoenix);
+	Bench::Backups::take($db) if $option{packed};
 	foreach my $table (names())
 	{
 		print {*STDERR} "loading $table\n";
