@@ -22,10 +22,40 @@ PG_FUNCTION_INFO_V1(htable_backups);
 #define MAX_NAMED_TABLES	10
 
 HtableConnection *
-htable_backup_connect(Oid serverid)
+htable_backup_connect_as(Oid serverid, Oid role)
 {
 	return htable_session_hold(htable_session_acquire(htable_server_for_use(GetForeignServer(serverid)->servername),
-													  GetUserId()));
+													  role));
+}
+
+HtableConnection *
+htable_backup_connect(Oid serverid)
+{
+	return htable_backup_connect_as(serverid, GetUserId());
+}
+
+/* The worker's role may have no user mapping.  A superuser's is the one that a call of htable_backup has used. */
+Oid
+htable_backup_role_for(Oid serverid, const char *table_name)
+{
+	List	   *roles;
+	ListCell   *lc;
+
+	if (htable_has_user_mapping(serverid, GetUserId()) || !superuser())
+		return GetUserId();
+	roles = htable_query_oids(serverid, "SELECT umuser FROM pg_user_mapping JOIN pg_authid a ON a.oid = umuser "
+							  "WHERE umserver = $1 AND rolsuper ORDER BY 1");
+	foreach(lc, htable_foreign_tables_naming(serverid, htable_is_index_table_name(table_name) ?
+											 htable_indexed_table_name(table_name) : table_name))
+		roles = lappend_oid(roles, htable_owner_of_relation(lfirst_oid(lc)));
+	/* The snapshots of a dropped table have no owner. */
+	foreach(lc, list_concat(roles, htable_query_oids(serverid, "SELECT DISTINCT relowner FROM pg_class c "
+													 "JOIN pg_foreign_table ON ftrelid = c.oid WHERE ftserver = $1")))
+	{
+		if (htable_has_user_mapping(serverid, lfirst_oid(lc)))
+			return lfirst_oid(lc);
+	}
+	return GetUserId();
 }
 
 static rc_status
@@ -52,6 +82,7 @@ htable_backup_group_events(const List *events)
 {
 	HtableBackupSurvey *survey = palloc0_object(HtableBackupSurvey);
 	HtableBackup *last = NULL;
+	HtableBackup *replaced = NULL;
 	const ListCell *lc;
 
 	foreach(lc, events)
@@ -64,6 +95,7 @@ htable_backup_group_events(const List *events)
 		{
 			survey->backups = lappend(survey->backups, last = palloc0_object(HtableBackup));
 			last->start = event;
+			last->expires_at = event->expires_at;
 		}
 		else if (last == NULL || strcmp(last->start->backup, event->backup) != 0)
 			continue;
@@ -71,6 +103,12 @@ htable_backup_group_events(const List *events)
 			last->end = event;
 		else
 			last->snapshots = lappend(last->snapshots, event);
+		if (event->kind != HTABLE_EVENT_END || !htable_backup_is_complete(last))
+			continue;
+		/* Each copy that is made until now needs the previous backup. */
+		if (replaced != NULL && replaced->expires_at > 0 && !TIMESTAMP_IS_NOEND(replaced->expires_at))
+			replaced->expires_at += Max(event->logged_at - replaced->start->logged_at, 0);
+		replaced = last;
 	}
 	return survey;
 }
@@ -323,11 +361,11 @@ show_backup(const ReturnSetInfo *result, const HtableBackupSurvey *survey, const
 		shown.obstacle = psprintf("The snapshots could not be checked: %s", htable_redo_error_text(error));
 	tuplestore_putvalues(result->setResult, result->setDesc, (Datum[]) {
 		CStringGetTextDatum(backup->start->backup), TimestampTzGetDatum(backup->start->logged_at),
-		TimestampTzGetDatum(backup->end->logged_at), TimestampTzGetDatum(backup->start->expires_at),
+		TimestampTzGetDatum(backup->end->logged_at), TimestampTzGetDatum(backup->expires_at),
 		snapshots_to_export(survey, backup), Int64GetDatum(survey->log_bytes),
 		shown.obstacle != NULL ? CStringGetTextDatum(shown.obstacle) : 0, fence != NULL ? CStringGetTextDatum(fence) : 0
 	}, (bool[]) {
-		false, false, false, backup->start->expires_at == 0, false, false, shown.obstacle == NULL, fence == NULL
+		false, false, false, backup->expires_at == 0, false, false, shown.obstacle == NULL, fence == NULL
 	});
 }
 

@@ -89,10 +89,18 @@ has_layout(Relation table, HtableBackupRelation which)
 	return fits;
 }
 
-static bool
-is_schema_of_superuser(Oid schema)
+bool
+htable_is_schema_of_superuser(Oid schema)
 {
-	return superuser_arg(GetSysCacheOid1(NAMESPACEOID, Anum_pg_namespace_nspowner, ObjectIdGetDatum(schema)));
+	return OidIsValid(schema) &&
+		superuser_arg(GetSysCacheOid1(NAMESPACEOID, Anum_pg_namespace_nspowner, ObjectIdGetDatum(schema)));
+}
+
+bool
+htable_backup_base_exists(void)
+{
+	return OidIsValid(get_relname_relid(layouts[HTABLE_BACKUP_BASE].name,
+										get_namespace_oid(HTABLE_BACKUP_SCHEMA, true)));
 }
 
 /* The schema's owner is checked before the lock, so that the tables of an ordinary role hold up nobody. */
@@ -101,7 +109,7 @@ htable_backup_try_open(HtableBackupRelation which, LOCKMODE mode, const char **o
 {
 	Oid			schema = get_namespace_oid(HTABLE_BACKUP_SCHEMA, true);
 	Oid			relid = OidIsValid(schema) ? get_relname_relid(layouts[which].name, schema) : InvalidOid;
-	bool		is_trusted = !OidIsValid(schema) || is_schema_of_superuser(schema);
+	bool		is_trusted = !OidIsValid(schema) || htable_is_schema_of_superuser(schema);
 	Relation	table = is_trusted && OidIsValid(relid) ? try_relation_open(relid, mode) : NULL;
 	const char *fault = !is_trusted || (table != NULL && !superuser_arg(table->rd_rel->relowner)) ?
 		"or its schema is not owned by a superuser" : table == NULL ? "does not exist" :
@@ -128,7 +136,7 @@ htable_backup_open(HtableBackupRelation which, LOCKMODE mode)
 				 errmsg("cannot use the log of this database's HBase backups"),
 				 errdetail_internal("%s", obstacle),
 				 errhint("A superuser can undo that change, or drop the schema " HTABLE_BACKUP_SCHEMA " and then run "
-						 "CALL htable_backup() or SELECT htable_backup_end().")));
+						 "CALL htable_backup(ttl => ...) or SELECT htable_backup_end().")));
 	return table;
 }
 
@@ -238,27 +246,37 @@ htable_record_that_database_has_had_backups(void)
 }
 
 /* The bootstrap superuser owns all, since only that role cannot cease to be a superuser. */
+Oid
+htable_backup_create_schema(void)
+{
+	Oid			schema = get_namespace_oid(HTABLE_BACKUP_SCHEMA, true);
+
+	if (OidIsValid(schema))
+		return schema;
+	htable_query(InvalidOid, psprintf("CREATE SCHEMA " HTABLE_BACKUP_SCHEMA " AUTHORIZATION %s",
+									  quote_identifier(GetUserNameFromId(BOOTSTRAP_SUPERUSERID, false))));
+	schema = get_namespace_oid(HTABLE_BACKUP_SCHEMA, false);
+	revoke_all("SCHEMA " HTABLE_BACKUP_SCHEMA, schema, "SELECT nspacl FROM pg_namespace WHERE oid = $1");
+	return schema;
+}
+
 bool
-htable_backup_create_tables(Oid extension_schema)
+htable_backup_create_tables(void)
 {
 	Oid			guard = GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum("htable_guard_backup_table"),
-										PointerGetDatum(buildoidvector(NULL, 0)), ObjectIdGetDatum(extension_schema));
-	Oid			schema = get_namespace_oid(HTABLE_BACKUP_SCHEMA, true);
+										PointerGetDatum(buildoidvector(NULL, 0)),
+										ObjectIdGetDatum(htable_extension_schema()));
 	bool		has_created = false;
+	Oid			schema;
 	Oid			caller;
 	int			security;
 
 	GetUserIdAndSecContext(&caller, &security);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_RESTRICTED_OPERATION);
-	if (!OidIsValid(schema))
-	{
-		htable_query(InvalidOid, "CREATE SCHEMA " HTABLE_BACKUP_SCHEMA);
-		schema = get_namespace_oid(HTABLE_BACKUP_SCHEMA, false);
-		revoke_all("SCHEMA " HTABLE_BACKUP_SCHEMA, schema, "SELECT nspacl FROM pg_namespace WHERE oid = $1");
-	}
+	schema = htable_backup_create_schema();
 	for (int which = 0; which < lengthof(layouts); which++)
 	{
-		if (is_schema_of_superuser(schema) && !OidIsValid(get_relname_relid(layouts[which].name, schema)))
+		if (htable_is_schema_of_superuser(schema) && !OidIsValid(get_relname_relid(layouts[which].name, schema)))
 		{
 			create_table(which, schema);
 			has_created = true;

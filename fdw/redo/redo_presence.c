@@ -1,6 +1,6 @@
 /*
  * redo_presence.c
- *		Keeps a database's worker (redo_worker.c) single, and makes it leave for a command that needs the database.
+ *		Keeps the worker of redo_worker.c single, and makes workers leave for a command that needs their database.
  */
 #include "redo.h"
 
@@ -8,12 +8,14 @@
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
 #include "storage/ipc.h"
+#include "storage/latch.h"
 #include "utils/snapmgr.h"
+#include "utils/timeout.h"
 
 /* How long the worker keeps trying once a command waits for its database.  Such a command waits for five seconds. */
 #define LAST_ATTEMPTS_MS	2000
 
-static bool is_worker = false;
+static void (*worker_leaves) (void) = NULL;	/* NULL in other processes. */
 static int64 leaves_at = 0;		/* When the worker must exit for such a command, or 0. */
 
 static LOCKTAG
@@ -53,10 +55,17 @@ htable_redo_start_worker(Oid database)
 	return htable_start_finisher("htable_redo_retry_main", database, 1, NULL);
 }
 
-void
-htable_redo_become_worker(void)
+static void
+wake_worker(void)
 {
-	is_worker = true;
+	SetLatch(MyLatch);
+}
+
+void
+htable_redo_become_worker(void (*leaves) (void))
+{
+	worker_leaves = leaves;
+	enable_timeout_every(RegisterTimeout(USER_TIMEOUT, wake_worker), GetCurrentTimestamp(), HTABLE_WORKER_POLL_MS);
 }
 
 bool
@@ -70,7 +79,7 @@ htable_redo_worker_poll(void)
 {
 	LOCKTAG		tag;
 
-	if (!is_worker)
+	if (worker_leaves == NULL)
 		return;
 	/* A wait for HBase must hold back neither VACUUM nor CREATE INDEX CONCURRENTLY. */
 	InvalidateCatalogSnapshot();
@@ -92,10 +101,6 @@ htable_redo_worker_poll(void)
 	if (htable_instant_now() < leaves_at)
 		return;
 	error_context_stack = NULL;
-	ereport(WARNING, (errmsg("leaving database %u to a command that drops, copies or alters it", MyDatabaseId),
-					  errdetail("If it is dropped, HBase will not get the rows of its incomplete commits.")));
-	/* The successor connects when that command has ended. */
-	htable_redo_unlock_worker(MyDatabaseId);
-	(void) htable_redo_start_worker(MyDatabaseId);
+	worker_leaves();
 	proc_exit(0);
 }

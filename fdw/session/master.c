@@ -130,6 +130,33 @@ htable_master_tables(HtableConnection *connection, const char *name_space, bool 
 	return tables;
 }
 
+static rc_status
+list_snapshots(rc_admin *admin, rc_bytes unused, void *list, rc_error *err)
+{
+	return rc_admin_list_snapshots(admin, list, err);
+}
+
+List *
+htable_master_snapshots(HtableConnection *connection)
+{
+	List	   *snapshots = NIL;
+	rc_table_list *list;
+	rc_error	err;
+
+	if (htable_master_ask(connection, list_snapshots, NULL, 0, &list, &err) != RC_OK)
+		htable_raise(connection, NULL, &err);
+	for (const rc_bytes *pair = list->names; pair < list->names + list->n; pair += 2)
+	{
+		HtableSnapshot *snapshot = palloc_object(HtableSnapshot);
+
+		*snapshot = (HtableSnapshot) {
+			pnstrdup((const char *) pair[0].data, pair[0].len), pnstrdup((const char *) pair[1].data, pair[1].len)
+		};
+		snapshots = lappend(snapshots, snapshot);
+	}
+	return snapshots;
+}
+
 bool
 htable_master_hides_cells(HtableConnection *connection, int timeout, bool *hides, rc_error *err)
 {

@@ -36,15 +36,68 @@ htable_refuse_copy_of_move(Oid relid)
 				 errdetail("It is internal to a concurrent move.")));
 }
 
-/* GRANT ON ALL TABLES reaches the partition, which can have no policy.  Its owner needs it for moves and dumps. */
-bool
-htable_may_name_partition(Oid relid, Oid role, bool raises)
+/* GRANT ON ALL TABLES reaches the partition, so its parent guards it.  Its owner needs it for moves and dumps. */
+static Oid
+guarding_parent(Oid relid, Oid role)
 {
 	Oid			parent = htable_added_parent(relid);
 
-	if (likely(!OidIsValid(parent)) || check_enable_rls(parent, role, true) != RLS_ENABLED ||
-		has_privs_of_role(role, GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid))))
+	return OidIsValid(parent) && !has_privs_of_role(role, htable_owner_of_relation(relid)) ? parent : InvalidOid;
+}
+
+bool
+htable_has_privilege_on_parent(Oid relid, Oid role, AclMode mode, bool raises)
+{
+	Oid			parent = guarding_parent(relid, role);
+
+	if (!OidIsValid(parent) || mode == 0 || pg_class_aclmask(parent, role, mode, ACLMASK_ALL) == mode)
 		return true;
+	if (raises)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, get_rel_name(parent));
+	return false;
+}
+
+/* `columns` are those of the partition, as a range table has them.  The rules are those of ExecCheckOneRelPerms. */
+static bool
+parent_grants_columns(Oid parent, Oid relid, Oid role, AclMode mode, const Bitmapset *columns)
+{
+	for (int bit = -1; (bit = bms_next_member(columns, bit)) >= 0;)
+	{
+		AttrNumber	attnum = bit + FirstLowInvalidHeapAttributeNumber;
+
+		if ((attnum == InvalidAttrNumber ? pg_attribute_aclcheck_all(parent, role, mode, ACLMASK_ALL) :
+			 pg_attribute_aclcheck(parent, get_attnum(parent, get_attname(relid, attnum, false)), role, mode)) !=
+			ACLCHECK_OK)
+			return false;
+	}
+	return !bms_is_empty(columns) || pg_attribute_aclcheck_all(parent, role, mode, ACLMASK_ANY) == ACLCHECK_OK;
+}
+
+bool
+htable_statement_may_name_partition(const CompatPermission *needed, Oid role, bool raises)
+{
+	static const AclMode modes[] = {ACL_SELECT, ACL_INSERT, ACL_UPDATE};
+	const Bitmapset *columns[] = {needed->selectedCols, needed->insertedCols, needed->updatedCols};
+	Oid			parent = guarding_parent(needed->relid, role);
+	AclMode		mode = needed->requiredPerms;
+
+	if (!OidIsValid(parent))
+		return true;
+	for (int i = 0; i < lengthof(modes); i++)
+	{
+		if ((mode & modes[i]) != 0 && parent_grants_columns(parent, needed->relid, role, modes[i], columns[i]))
+			mode &= ~modes[i];
+	}
+	return htable_may_name_partition(needed->relid, role, mode, raises);
+}
+
+bool
+htable_may_name_partition(Oid relid, Oid role, AclMode mode, bool raises)
+{
+	Oid			parent = guarding_parent(relid, role);
+
+	if (!OidIsValid(parent) || check_enable_rls(parent, role, true) != RLS_ENABLED)
+		return htable_has_privilege_on_parent(relid, role, mode, raises);
 	if (raises)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -59,7 +112,7 @@ static bool
 role_may_select_column(Oid relid, const char *name)
 {
 	if (check_enable_rls(relid, InvalidOid, true) == RLS_ENABLED ||
-		!htable_may_name_partition(relid, GetUserId(), false))
+		!htable_may_name_partition(relid, GetUserId(), ACL_SELECT, false))
 		return false;
 	return pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) == ACLCHECK_OK ||
 		(name != NULL && pg_attribute_aclcheck(relid, get_attnum(relid, name), GetUserId(), ACL_SELECT) == ACLCHECK_OK);

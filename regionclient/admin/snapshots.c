@@ -1,6 +1,6 @@
 /*
  * snapshots.c
- *		Creates, finds, clones and deletes snapshots through the master.
+ *		Creates, lists, finds, clones and deletes snapshots through the master.
  *
  * From HBase 2.6 on, a procedure takes the snapshot.  Older masters are polled for completion by the snapshot's name.
  * Releases before 2.3 ignore the ttl field, except 2.2.7, which reads it as the maximum size of a region's files.
@@ -10,6 +10,7 @@
 
 #include "admin.h"
 #include "regionclient/cluster/client.h"
+#include "regionclient/wire/descriptor.h"
 #include "regionclient/wire/field.h"
 #include "regionclient/wire/tablename.h"
 
@@ -74,6 +75,22 @@ rc_admin_drop_snapshot(rc_admin *admin, const char *name, rc_error *err)
 	request.snapshot = &snapshot;
 	rc_admin_begin(admin, ADMIN_CHANGE);
 	return rc_admin_unanswered(admin, rc_admin_ask(admin, &q, err));
+}
+
+/* The request has no fields. */
+rc_status
+rc_admin_list_snapshots(rc_admin *admin, rc_table_list **list, rc_error *err)
+{
+	Htable__Wire__GetTableNamesRequest empty = HTABLE__WIRE__GET_TABLE_NAMES_REQUEST__INIT;
+	rc_question q = {.method = "GetCompletedSnapshots",.param = &empty.base};
+	rc_status	status;
+
+	rc_admin_begin(admin, ADMIN_NAMES);
+	if ((status = rc_admin_ask(admin, &q, err)) != RC_OK)
+		return rc_admin_unanswered(admin, status);
+	status = rc_descriptor_parse_snapshots(admin->results, admin->client->config.max_response_size,
+										   admin->call->response.message, list, err);
+	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
 }
 
 /* Without a table in the request, the master looks only for the directory of a complete snapshot. */

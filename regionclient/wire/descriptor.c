@@ -394,9 +394,32 @@ fill_names(rc_bytes message, rc_bytes *names, uint8_t *bytes)
 	return true;
 }
 
-rc_status
-rc_descriptor_parse_names(const rc_host *host, size_t limit, rc_bytes message,
-						  rc_table_list **list, rc_error *err)
+/* SnapshotDescription has the name in field 1, and the table in field 2. */
+static bool
+fill_snapshots(rc_bytes message, rc_bytes *names, uint8_t *bytes)
+{
+	rc_reader	r;
+	rc_bytes	snapshot;
+
+	rc_reader_init(&r, message);
+	while (rc_field_next_bytes(&r, 1, &snapshot))
+	{
+		for (uint32_t field = 1; field <= 2; field++, names++)
+		{
+			rc_bytes	name;
+
+			if (!rc_field_find_bytes(snapshot, field, &name))
+				return false;
+			*names = rc_bytes_of(bytes, name.len);
+			bytes = rc_bytes_append(bytes, name);
+		}
+	}
+	return true;
+}
+
+static rc_status
+parse_list(const rc_host *host, size_t limit, rc_bytes message, size_t names_per_item,
+		   bool (*fill) (rc_bytes, rc_bytes *, uint8_t *), rc_table_list **list, rc_error *err)
 {
 	rc_bytes	first;
 	size_t		n;
@@ -406,6 +429,7 @@ rc_descriptor_parse_names(const rc_host *host, size_t limit, rc_bytes message,
 	*list = NULL;
 	if (!only_message(message, &first, &n))
 		return malformed(err);
+	n *= names_per_item;
 	arrays = sizeof(rc_table_list) + n * sizeof(rc_bytes);
 	block = rc_result_block_alloc(host, limit, arrays + message.len, err);
 	if (block == NULL)
@@ -413,11 +437,23 @@ rc_descriptor_parse_names(const rc_host *host, size_t limit, rc_bytes message,
 	block->names = (rc_bytes *) (block + 1);
 	block->n = n;
 	*list = block;
-	if (fill_names(message, (rc_bytes *) (block + 1), (uint8_t *) block + arrays))
+	if (fill(message, (rc_bytes *) (block + 1), (uint8_t *) block + arrays))
 		return RC_OK;
 	rc_table_list_free(*list);
 	*list = NULL;
 	return malformed(err);
+}
+
+rc_status
+rc_descriptor_parse_names(const rc_host *host, size_t limit, rc_bytes message, rc_table_list **list, rc_error *err)
+{
+	return parse_list(host, limit, message, 1, fill_names, list, err);
+}
+
+rc_status
+rc_descriptor_parse_snapshots(const rc_host *host, size_t limit, rc_bytes message, rc_table_list **list, rc_error *err)
+{
+	return parse_list(host, limit, message, 2, fill_snapshots, list, err);
 }
 
 void

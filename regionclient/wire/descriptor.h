@@ -32,6 +32,10 @@ extern rc_status rc_descriptor_parse_state(rc_bytes message, bool *enabled, rc_e
 extern rc_status rc_descriptor_parse_names(const rc_host *host, size_t limit, rc_bytes message,
 										   rc_table_list **list, rc_error *err);
 
+/* Reads a GetCompletedSnapshotsResponse. */
+extern rc_status rc_descriptor_parse_snapshots(const rc_host *host, size_t limit, rc_bytes message,
+											   rc_table_list **list, rc_error *err);
+
 /* Finds the table's TableSchema in the master's answer. */
 extern rc_status rc_descriptor_schema(rc_bytes table, rc_bytes message, rc_bytes *schema, rc_error *err);
 

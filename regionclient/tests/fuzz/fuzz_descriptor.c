@@ -90,6 +90,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (size_t i = 0; status == RC_OK && i < list->n; i++)
 		must(list->names[i].len > 0 && fuzz_touch(list->names[i]) + 1 > 0);
 	rc_table_list_free(list);
+	status = rc_descriptor_parse_snapshots(&rc_host_standalone, LIMIT, message, &list, &err);
+	for (size_t i = 0; status == RC_OK && i < list->n; i++)
+		must(list->n % 2 == 0 && fuzz_touch(list->names[i]) + 1 > 0);
+	rc_table_list_free(list);
 	rc_descriptor_parse_state(message, &enabled, &err);
 	golden_free(table);
 	golden_free(message);

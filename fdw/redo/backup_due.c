@@ -1,0 +1,157 @@
+/*
+ * backup_due.c
+ *		Decides when a backup renews itself, and starts the worker of backup/backup_renewal.c.
+ *
+ * Only writers make the log grow or open gaps, so they start the worker, and nothing runs in an idle database.  They
+ * start it when their transaction has ended, so that it sees their gaps.
+ */
+#include "backup_log.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "miscadmin.h"
+
+/* A nightly schedule comes first. */
+#define MAX_BACKUP_AGE			(25 * USECS_PER_HOUR)
+
+/* Each renewal keeps its snapshots for the whole ttl. */
+#define MAX_RENEWALS_PER_HOUR	3
+
+/* A look reads all events.  Each session looks only so often, and all short sessions together not much more often. */
+#define SESSION_POLL_MS			60000
+#define DATABASE_POLL_MS		200
+
+static bool is_ordered = false;
+
+bool
+htable_backup_has_kind(const char *name, const char *kind)
+{
+	return strncmp(name, kind, strlen(kind)) == 0;
+}
+
+bool
+htable_is_snapshot_of_backup(const char *name)
+{
+	int			length = 0;
+
+	(void) sscanf(name, "%*[a-z]_%*8[0-9]T%*6[0-9].%*3[0-9]%n", &length);
+	return length > 0 && (htable_backup_has_kind(name, HTABLE_KIND_CALLED) ||
+						  htable_backup_has_kind(name, HTABLE_KIND_RENEWAL) ||
+						  htable_backup_has_kind(name, HTABLE_KIND_MOVE));
+}
+
+static bool
+needs_renewal(const HtableBackupEvent *event)
+{
+	return (event->kind == HTABLE_EVENT_GAP || event->kind == HTABLE_EVENT_ATTEMPT) &&
+		(event->gap == NULL ||
+		 (strcmp(event->gap, HTABLE_GAP_OF_THROUGH) != 0 && strcmp(event->gap, HTABLE_GAP_OF_SHARED) != 0));
+}
+
+static bool
+events_call_for_renewal(const List *events)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	const HtableBackupEvent *newest = NULL;
+	bool		is_due = false;
+	int			gaps = 0;
+	int			recent = 0;
+	const ListCell *lc;
+
+	foreach(lc, events)
+	{
+		const HtableBackupEvent *event = lfirst(lc);
+
+		if (event->kind == HTABLE_EVENT_BACKUP)
+		{
+			newest = event;
+			is_due = true;
+			gaps = 0;
+		}
+		else if (event->kind == HTABLE_EVENT_END && newest != NULL && strcmp(event->backup, newest->backup) == 0)
+		{
+			is_due = now - event->logged_at > MAX_BACKUP_AGE;
+			recent += htable_backup_has_kind(event->backup, HTABLE_KIND_RENEWAL) &&
+				now - event->logged_at < USECS_PER_HOUR;
+		}
+		/* A TRUNCATE that has committed makes up for its attempt. */
+		gaps += event->kind == HTABLE_EVENT_TRUNCATE ? -(gaps > 0) : needs_renewal(event);
+	}
+	return newest != NULL && (is_due || gaps > 0) && recent < MAX_RENEWALS_PER_HOUR;
+}
+
+bool
+htable_backup_is_due(void)
+{
+	Relation	base = htable_is_preloaded ? htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL) : NULL;
+	bool		is_due;
+
+	if (base == NULL)
+		return false;
+	is_due = events_call_for_renewal(htable_backup_events(base, NULL));
+	table_close(base, AccessShareLock);
+	return is_due && htable_why_base_is_fenced(false) == NULL;
+}
+
+/* A race, or another database in the same place, causes at most a needless look. */
+static struct HtableRenewalLook *
+look_of_database(void)
+{
+	return &htable_redo_require_shared()->looks[MyDatabaseId % HTABLE_REDO_DATABASES];
+}
+
+void
+htable_renewal_postpone(int ms)
+{
+	*look_of_database() = (struct HtableRenewalLook) {
+		MyDatabaseId, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), ms)
+	};
+}
+
+void
+htable_renewal_poll(void)
+{
+	static TimestampTz looked_at = 0;
+	TimestampTz now = GetCurrentTransactionStartTimestamp();
+
+	if (likely(!TimestampDifferenceExceeds(looked_at, now, SESSION_POLL_MS)) ||
+		(look_of_database()->database == MyDatabaseId && now < look_of_database()->not_before))
+		return;
+	looked_at = now;
+	is_ordered |= htable_backup_is_due();
+	htable_renewal_postpone(is_ordered ? SESSION_POLL_MS : DATABASE_POLL_MS);
+}
+
+void
+htable_renewal_order(void)
+{
+	is_ordered = htable_is_preloaded;
+}
+
+void
+htable_renewal_start_if_ordered(void)
+{
+	if (likely(!is_ordered))
+		return;
+	is_ordered = false;
+	if (!htable_start_finisher("htable_renewal_main", MyDatabaseId, 1, NULL))
+		htable_report_in_cleanup(WARNING, errmsg("could not start the renewal of the HBase tables' backup"),
+								 errdetail("That needs one of \"max_worker_processes\", and none is free."));
+}
+
+void
+htable_backup_report_gap(const HtableBackupEvent *gap)
+{
+	bool		is_due = htable_backup_is_due();
+	bool		will_close = is_due && needs_renewal(gap);
+
+	is_ordered |= is_due;
+	ereport(will_close ? NOTICE : WARNING,
+			(gap->table_name == NULL ?
+			 errmsg("HBase tables cannot be restored to a time between now and the next backup") :
+			 errmsg("HBase table \"%s\" cannot be restored to a time between now and the next backup",
+					htable_host_text(gap->table_name)),
+			 errdetail("The log has a gap, since %s.", gap->gap),
+			 will_close ? errhint("That backup begins by itself when the transaction ends.") :
+			 errhint("Call htable_backup soon, with your usual \"ttl\".")));
+}
