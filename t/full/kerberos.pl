@@ -11,6 +11,13 @@ use Test::More;
 
 my $t = HTableTest->begin('kerberos');
 my $db = $t->connect;
+my $table = $t->table('rows');
+my @said;
+$t->htool("create\t$table\tcf");
+$db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key') COLLATE \"C\", v text)"
+	. " SERVER hbase OPTIONS (table_name '$table', family 'cf')");
+local $SIG{__WARN__} = sub { push @said, @_ };
+$db->{PrintWarn} = 1;
 
 is($db->do("INSERT INTO rows VALUES ('a', '1'), ('b', '2')"), 2, 'INSERT');
 is_deeply($db->selectall_arrayref('SELECT * FROM rows ORDER BY k'), [ [ 'a', 1 ], [ 'b', 2 ] ], 'SELECT');
