@@ -36,7 +36,7 @@ services:
       dockerfile: docker/Dockerfile
       args:
         PG_MAJOR: ${PG_MAJOR:-17}
-    # Mirrors need the preloaded library, and so does an upsert that begins a session.
+    # The image preloads the library only in a new data directory, and the volume may be older.
     command: >-
       postgres -c shared_preload_libraries=htable_fdw
       -c htable_fdw.mirror_database=postgres -c htable_fdw.mirror_address=127.0.0.1:17020
