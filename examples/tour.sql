@@ -19,6 +19,8 @@ SET search_path = tour, public;
 CREATE EXTENSION htable_fdw;
 CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;
+-- This database is thrown away, so the guides may move tables without backups.  Step 15 shows one that has them.
+SELECT htable_backup_end();
 
 CREATE FOREIGN TABLE person (
     id     text OPTIONS (column ':key') COLLATE "C",
@@ -137,14 +139,14 @@ CREATE DATABASE tour_shop;
 \connect tour_shop
 SET client_min_messages = warning;
 CREATE EXTENSION htable_fdw;
-CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum', move_layout 'packed');
+CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;
 \o
 \set QUIET off
+CALL htable_backup(ttl => '1 day');
 CREATE TABLE stock (item text COLLATE "C" PRIMARY KEY, n int);
 INSERT INTO stock VALUES ('apple', 10), ('pear', 20);
 SELECT htable_move('stock', 'hbase', 'tour_stock');
-CALL htable_backup();
 UPDATE stock SET n = n - 1 WHERE item = 'apple';
 CREATE DATABASE tour_copy TEMPLATE tour_shop;
 \connect tour_copy
@@ -156,6 +158,8 @@ TABLE stock;
 TABLE stock;
 \set QUIET on
 \o /dev/null
+SELECT htable_drop_snapshot('hbase', unnest(snapshots)) FROM htable_backups;
+\connect tour_copy
 SELECT htable_drop_snapshot('hbase', unnest(snapshots)) FROM htable_backups;
 \o
 \connect :first
