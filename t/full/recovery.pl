@@ -19,10 +19,11 @@ my $t = HTableTest->begin('recovery');
 
 # For each section of the pages, its code blocks as shell commands; and the blocks that have not run yet.
 my (%recipes, %unused);
-for my $page (qw(recovery without-backups failover replication))
+for my $page (qw(operate/recovery operate/failover operate/replication guide/transactions))
 {
-	my ($opening, %sections) = split /^## (.*)\n/m, text_of("$FindBin::RealBin/../../docs/operate/$page.md");
+	my ($opening, %sections) = split /^## (.*)\n/m, text_of("$FindBin::RealBin/../../docs/$page.md");
 	$sections{$page} = $opening;
+	%sections = %sections{'A read-only copy'} if $page =~ /^guide/;
 	while (my ($title, $text) = each %sections)
 	{
 		die "two sections are named $title\n" if $recipes{$title};
@@ -39,7 +40,8 @@ sub try_recipe
 {
 	my ($pg, $title, $number) = @_;
 	delete $unused{"$title $number"};
-	return $pg->shell($recipes{$title}[ $number - 1 ] // die "no block $number in $title\n");
+	my $recipe = $recipes{$title}[ $number - 1 ] // die "no block $number in $title\n";
+	return $pg->shell($recipe =~ s/'stock'/'orders'/r);
 }
 
 sub follow
@@ -105,7 +107,9 @@ sub discard
 	return $pg->shell('rm -rf data');
 }
 
-my $primary = HTableNode->new('app', wal_keep_size => '256MB');
+# ---- a database that has declined backups ----
+
+my $primary = HTableNode->new('app', backups => 'decline', wal_keep_size => '256MB');
 $t->make_server($primary->db, 'hbase');
 $primary->run('CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int)',
 	'CREATE SCHEMA "Sales"', 'CREATE SEQUENCE "Sales"."Number"',
@@ -171,7 +175,7 @@ subtest 'point-in-time recovery' => sub {
 	discard($primary);
 	$primary = $copy;
 	follow($primary, 'Sequences');
-	follow($primary, 'Replacing the server');
+	follow($primary, 'Tables without a backup');
 	is(inserts($primary), 'ok ok ok', 'INSERT works again');
 	ok($primary->follows('orders', 'orders_here'), 'the mirror follows');
 };
@@ -228,9 +232,9 @@ subtest 'pg_upgrade' => sub {
 
 $primary->finish;
 
-# ---- a database with backups ----
+# ---- a database with the default set-up: no option, one backup, and no schedule ----
 
-my $app = HTableBackup->new($t, wal_keep_size => '256MB');
+my $app = HTableBackup->new($t, backups => 'undecided', wal_keep_size => '256MB');
 my $site = File::Temp->newdir;
 my $hbase_root = "$ENV{HTABLE_SANDBOX}/hbase/data/root";
 my $orders = $app->name('orders');
@@ -307,10 +311,12 @@ sub recovered
 $primary = $app->{pg};
 $primary->run('CREATE SCHEMA htable', 'ALTER EXTENSION htable_fdw SET SCHEMA htable',
 	'ALTER DATABASE app SET search_path = "$user", public, htable');
-$primary->db->disconnect;
+# The tests' helpers may have set these options.
+$primary->refusal("ALTER SERVER hbase OPTIONS (DROP $_)") for qw(move_layout mvcc);
+operate($primary, 'Backups');
 $app->move('orders', 'id serial PRIMARY KEY, n int', 'CREATE INDEX ON orders@ (n)',
 	'INSERT INTO orders@ (n) SELECT generate_series(1, 500)');
-operate($primary, 'The nightly backup');
+operate($primary, 'Exporting a backup');
 $app->note_snapshots;
 my @settings = (HTableBackup::SETTINGS, restore_command => "cp $primary->{home}/data/pg_wal/%f %p",
 	recovery_target_action => 'promote');
@@ -334,6 +340,18 @@ subtest 'a staging copy has its own tables' => sub {
 		is_deeply([ $app->tables($app->{prefix}) ], \@tables_before, 'its tables are removed');
 		is(faults($primary->db, 'orders') . $app->obstacle, '', 'production keeps its rows and its backup');
 	}
+};
+
+subtest 'renewals follow the exported backup' => sub {
+	for my $round (1, 2)
+	{
+		$primary->run(q{UPDATE htable_backup.base SET logged_at = logged_at - interval '26 hours'});
+		ok(eventually(sub {
+			$app->both('UPDATE orders@ SET n = n + 1 WHERE id = 2');
+			$primary->value(q{SELECT count(finished_at) FROM htable_backups WHERE backup ^@ 'renewal_'}) >= $round;
+		}), "a write starts renewal $round");
+	}
+	$app->note_snapshots;
 };
 
 subtest 'an accident is undone' => sub {
@@ -368,8 +386,9 @@ subtest 'pg_upgrade with backups' => sub {
 	($primary = $app->{pg} = $other)->start;
 	like($primary->refusal('TABLE orders'), qr/^55000 .*pg_upgrade/s, 'the new server is fenced');
 	operate($primary, 'The fence');
+	ok(eventually(sub { $app->obstacle eq '' }), 'a backup follows by itself');
 	$app->note_snapshots;
-	is(faults($primary->db, 'orders') . $app->obstacle, '', 'it has taken over');
+	is(faults($primary->db, 'orders'), '', 'it has taken over');
 };
 
 subtest 'a dump with rows fills a new cluster' => sub {
@@ -408,6 +427,7 @@ subtest 'an upgrade by logical replication' => sub {
 	discard($primary);
 	$primary = $app->{pg} = $new;
 	operate($primary, 'The fence');
+	operate($primary, 'Backups');
 	$app->note_snapshots;
 	follow($primary, 'Statistics and indexes');
 	is($primary->refusal($add), 'no error', 'the sequences go on');

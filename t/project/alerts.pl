@@ -1,5 +1,5 @@
-# alerts.pl - the queries of docs/operate/monitoring.md run for a monitoring role, are silent on a complete set-up,
-# and name each omission.
+# alerts.pl - the queries of docs/operate/monitoring.md run for a monitoring role, are silent on the default set-up,
+# and report each fault.
 use strict;
 use warnings;
 
@@ -15,12 +15,11 @@ use Test::More;
 plan skip_all => 'the monitoring role has no Kerberos principal' if $ENV{HTABLE_KEYTABS};
 
 my (undef, %sections) = split /^## (.*)\n/m, text_of("$FindBin::RealBin/../../docs/operate/monitoring.md");
-my ($setup, $block, $statistics) =
-	map { $sections{$_} =~ /^```sql\n(.*?)^```/ms } 'Checking the set-up', 'Alerts', 'Region server statistics';
+my ($block, $statistics) = map { $sections{$_} =~ /^```sql\n(.*?)^```/ms } 'Alerts', 'Region server statistics';
 my %alerts = map { /\A-- ([\w ]+).*\n((?s:.+))/ ? ($1, $2) : die "an alert has no name: $_\n" } split /\n\n/, $block;
 
 my $t = HTableTest->begin('alerts', bare => 1);
-my $pg = HTableNode->new('app', shared_preload_libraries => undef, 'htable_fdw.mirror_database' => undef,
+my $pg = HTableNode->new('app', backups => 'undecided', 'htable_fdw.mirror_database' => undef,
 	'htable_fdw.mirror_address' => undef);
 
 # Returns the rows that the monitoring role gets in a new session.
@@ -34,7 +33,6 @@ sub rows_of
 	return @$rows;
 }
 
-sub omissions { return [ sort map { ($_->[0] // 'database') . ": $_->[1]" } rows_of($setup) ] }
 sub raised { return join ', ', grep { rows_of($alerts{$_}, $_[0]) } sort keys %alerts }
 
 sub move
@@ -44,44 +42,26 @@ sub move
 		"SELECT htable_move('$table', 'hbase', '" . $t->table($table) . q{')});
 }
 
-cmp_ok(scalar keys %alerts, '>=', 9, 'the alerts are found');
+cmp_ok(scalar keys %alerts, '>=', 10, 'the alerts are found');
 is(join(', ', grep { !$alerts{$_} } map { split /, / } $sections{Alerts} =~ /^\| ([a-z ,]+) \|[^|\n]*\|$/mg), 'alert',
 	'each alert that the table explains has a query');
 
-# ---- a database with every omission ----
+# ---- the default set-up ----
 
 $t->make_server($pg->db, 'hbase');
 $pg->run('CREATE ROLE monitor IN ROLE pg_monitor', 'GRANT USAGE ON FOREIGN SERVER hbase TO monitor',
 	'CREATE USER MAPPING FOR monitor SERVER hbase');
-is_deeply(omissions(), [], 'a database without tables lacks nothing');
+is(raised(), 'no backup', 'a database that never had a backup raises that alert');
 
-# HTABLE_TEST_LAYOUT and HTABLE_TEST_MVCC may have set these options.
-$pg->refusal("ALTER SERVER hbase OPTIONS (DROP $_)") for qw(move_layout mvcc);
-move('cells');
-$pg->run(q{ALTER SERVER hbase OPTIONS (ADD move_layout 'packed')});
+$pg->run(q{CALL htable_backup(ttl => '14 days')});
 move('packed');
 my $shared = $t->table('shared');
 $pg->run(qq{SELECT htable_create_table('hbase', '$shared', '"d"')},
 	"CREATE FOREIGN TABLE shared (id text, n text) SERVER hbase OPTIONS (table_name '$shared', family 'd', key 'id')");
-is_deeply(omissions(), [ 'cells: COMMIT is not atomic', 'cells: not packed, so no snapshots',
-	'database: no budget for shared tables', 'database: no recent backup', 'database: not preloaded',
-	'packed: no snapshots', 'shared: no statistics' ], 'each omission is named');
 is($pg->value('SELECT sum(errors) FROM htable_stat_servers'), 0, 'a move counts no error');
 # New regions can cause retries.
-$pg->run('SELECT htable_stat_reset()');
-is(raised(), 'no backup', 'a database that never had a backup raises that alert');
-
-# ---- the remedies ----
-
-$pg->run('DROP FOREIGN TABLE cells', q{ALTER SERVER hbase OPTIONS (ADD mvcc 'on')},
-	'ANALYZE shared', 'ALTER DATABASE app SET htable_fdw.examined_rows_limit = 1000000',
-	q{ALTER SYSTEM SET shared_preload_libraries = 'htable_fdw'});
-$pg->db->disconnect;
-$pg->stop;
-$pg->start;
-$pg->run(q{CALL htable_backup(ttl => '14 days')}, 'SELECT htable_stat_reset()', 'UPDATE packed SET n = 2');
-is_deeply(omissions(), [], 'a complete set-up lacks nothing');
-is(scalar rows_of($alerts{$_}), 0, "... and does not raise the alert \"$_\"") for sort keys %alerts;
+$pg->run('SELECT htable_stat_reset()', 'UPDATE packed SET n = 2');
+is(scalar rows_of($alerts{$_}), 0, "the set-up does not raise the alert \"$_\"") for sort keys %alerts;
 ok(scalar rows_of($statistics), 'the statistics show the region server');
 
 # ---- drift ----
@@ -94,14 +74,17 @@ ok((grep { $_->[0] == $reader->{pg_pid} } rows_of($alerts{'old snapshots'} =~ s/
 $reader->do('ROLLBACK');
 $reader->disconnect;
 
-ok(scalar rows_of($alerts{'no backup'} =~ s/26 hours/0 hours/r), 'an old backup raises "no backup"');
+ok(scalar rows_of($alerts{'large log'} =~ s/10 GB/1 kB/r), 'beyond its threshold, the log raises "large log"');
+
+$pg->run(q{UPDATE htable_backup.base SET logged_at = logged_at - interval '5 days'});
+is($pg->value(q{SELECT max(finished_at) < now() - interval '4 days' FROM htable_backups}) . raised(), 1,
+	'an old backup raises nothing in a database without writes');
 
 $pg->db->disconnect;
 $pg->session('postgres')->do('CREATE DATABASE staging TEMPLATE app');
 like(raised('staging'), qr/\bfence\b/, 'a copy raises "fence"');
 
 $pg->run(q{ALTER FOREIGN TABLE packed OPTIONS (ADD mvcc 'off')});
-is_deeply(omissions(), ['packed: no snapshots'], "a table's option overrides the server's");
 $pg->run('SET client_min_messages = error', q{SET htable_fdw.write_mode = 'through'}, 'UPDATE packed SET n = 4');
 like(raised(), qr/no backup/, 'a gap raises "no backup"');
 
@@ -109,8 +92,6 @@ $pg->run(q{ALTER FOREIGN TABLE shared OPTIONS (SET family 'absent')});
 $pg->refusal('TABLE shared');
 like(raised(), qr/failed RPCs/, 'a scan that HBase refuses raises "failed RPCs"');
 
-$pg->run(q{SELECT htable_drop_snapshot('hbase', snapshot)}
-	. ' FROM (SELECT DISTINCT snapshot FROM htable_backup.base WHERE snapshot IS NOT NULL) AS taken');
 $pg->finish;
 
 my $unsent = HTableUnsent->new($t);

@@ -1,8 +1,8 @@
 # manual.pl - the SQL of the README and of every page of docs/ runs, and gives the output shown.
 #
 # A page's `sql` blocks run in one psql session, in an emptied database.  It has the extension and the
-# server "hbase", unless the page creates the extension.  If a `text` block follows directly, it is the
-# whole output.  Other blocks must raise neither an error nor a warning.
+# server "hbase", and has declined backups as the demo does, unless the page creates the extension.  If a `text` block
+# follows directly, it is the whole output.  Other blocks must raise neither an error nor a warning.
 #
 # manual/PAGE.sql creates the objects that the page assumes.  Its part after "-- before: TEXT" runs before the block
 # with that text, and that after "-- at the end" last.  A result column named "holds" must have one true value.
@@ -32,7 +32,7 @@ plan skip_all => 'the statements do not log in by Kerberos' if $ENV{HTABLE_KEYTA
 my $root = abs_path("$FindBin::RealBin/../..");
 my $fixtures = "$FindBin::RealBin/manual";
 my $t = HTableTest->begin('manual', bare => 1);
-my $pg = HTableNode->new('app');
+my $pg = HTableNode->new('app', backups => 'undecided');
 my $files = File::Temp->newdir;
 my $storage = HTableFakeStorage->start($files);
 
@@ -48,7 +48,7 @@ my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], history => [
 my %CREATES = (README => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
 	'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
-	moves => ['event_2026_12'], moving => [qw(orders shipment shipment_2 iot_sample event_2025_12
+	moves => ['event_2026_12'], moving => [qw(orders purchase shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
 	transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
 
@@ -57,8 +57,6 @@ my %ADAPT = (
 	clients => sub { s/'with_htable'/'app'/ },
 	# The sandbox's HBase keeps its files locally.
 	loading => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
-	# The publication's DDL warns that the moved partition is not published.
-	moves => sub { s/^BEGIN;\K/ SET LOCAL client_min_messages = error;/ },
 	# sql/fixtures/import_phoenix.cells has the catalog and the rows that Phoenix has written.
 	phoenix => sub { s/FOREIGN SCHEMA \Kshop/regress/ },
 	# This HBase has no Kerberos; t/secure/ logs in with these options.
@@ -181,17 +179,29 @@ sub steps_of
 	return @steps;
 }
 
+# Ends the backups that the last page has begun, and drops their snapshots.
+sub end_backups
+{
+	return if !$pg->value(q{SELECT to_regclass('htable_backup.base')});
+	my $snapshots = $pg->db->selectcol_arrayref(
+		'SELECT DISTINCT snapshot FROM htable_backup.base WHERE snapshot IS NOT NULL');
+	$pg->run('SELECT htable_backup_end()');
+	return $t->htool(map { "drop-snapshot\t$_" } @$snapshots);
+}
+
 sub prepare
 {
 	my ($name, @steps) = @_;
-	$pg->run('DROP EXTENSION IF EXISTS htable_fdw CASCADE', 'DROP SCHEMA public CASCADE', 'CREATE SCHEMA public',
+	end_backups();
+	$pg->run('DROP EXTENSION IF EXISTS htable_fdw CASCADE', 'DROP SCHEMA IF EXISTS htable_backup',
+		'DROP SCHEMA public CASCADE', 'CREATE SCHEMA public',
 		'GRANT USAGE ON SCHEMA public TO PUBLIC', 'ALTER DATABASE app RESET htable_fdw.examined_rows_limit');
 	eventually(sub { !$pg->has_peer }) or die "the peer of a mirror stays\n";
 	$t->htool((map { "drop\t$_" } @{ $CREATES{$name} // [] }), map { "create\t$_\td" } @{ $EXPECTS{$name} // [] });
 	return if grep { $_->{sql} =~ /^ *CREATE EXTENSION .*htable_fdw/m } @steps;
 	$pg->run('CREATE EXTENSION htable_fdw');
 	$t->make_server($pg->db, 'hbase');
-	return $pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase');
+	return $pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase', 'SELECT htable_backup_end()');
 }
 
 sub tidy { return $_[0] =~ s/ +$//mgr =~ s/\n+\z//r }
@@ -256,10 +266,13 @@ check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md doc
 		DROP OWNED BY analyst; DROP ROLE analyst} });
 load_people();
 $t->htool(map { "drop\t$_" } @{ $CREATES{moving} });
+# The guide tells a reader who is connected to begin at the CALL.
 check_session('the README, then the guide to moving', 'README', blocks_as_written('README.md'),
-	steps_of('moving', blocks_of('docs/guide/moving.md')));
+	map { +{ %$_, sql => $_->{sql} =~ s/\A-- shared_preload.*?^(?=CALL)//msr } }
+		steps_of('moving', blocks_of('docs/guide/moving.md')));
 check_page($_) for sort @pages;
 
+end_backups();
 $pg->finish;
 my %tables = map { $_ => 1 } 'manual_rows', map { @$_ } values %EXPECTS, values %CREATES;
 $t->htool("drop-snapshot\tmonday", map { "drop\t$_" } sort keys %tables);

@@ -1,3 +1,3 @@
--- before: CREATE TABLE wallet
--- The options of the safe set-up, which the page assumes from here on.
-ALTER SERVER hbase OPTIONS (ADD move_layout 'packed', ADD mvcc 'on');
+-- at the end
+-- t/full/recovery.pl runs the last block in a real copy.
+SELECT relkind = 'r' AS holds FROM pg_class WHERE oid = 'stock'::regclass;
