@@ -57,6 +57,8 @@ my %ADAPT = (
 	clients => sub { s/'with_htable'/'app'/ },
 	# The sandbox's HBase keeps its files locally.
 	loading => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
+	# The publication's DDL warns that the moved partition is not published.
+	moves => sub { s/^BEGIN;\K/ SET LOCAL client_min_messages = error;/ },
 	# sql/fixtures/import_phoenix.cells has the catalog and the rows that Phoenix has written.
 	phoenix => sub { s/FOREIGN SCHEMA \Kshop/regress/ },
 	# This HBase has no Kerberos; t/secure/ logs in with these options.
