@@ -345,8 +345,13 @@ subtest 'a staging copy has its own tables' => sub {
 subtest 'renewals follow the exported backup' => sub {
 	for my $round (1, 2)
 	{
-		$primary->run(q{UPDATE htable_backup.base SET logged_at = logged_at - interval '26 hours'});
+		# The trigger would record this change as a gap.
+		$primary->run('ALTER TABLE htable_backup.base DISABLE TRIGGER log_gap;'
+			. q{ UPDATE htable_backup.base SET logged_at = logged_at - interval '26 hours';}
+			. ' ALTER TABLE htable_backup.base ENABLE ALWAYS TRIGGER log_gap');
 		ok(eventually(sub {
+			# A session looks at the backup's age only once a minute.
+			$primary->db->disconnect;
 			$app->both('UPDATE orders@ SET n = n + 1 WHERE id = 2');
 			$primary->value(q{SELECT count(finished_at) FROM htable_backups WHERE backup ^@ 'renewal_'}) >= $round;
 		}), "a write starts renewal $round");

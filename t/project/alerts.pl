@@ -76,7 +76,10 @@ $reader->disconnect;
 
 ok(scalar rows_of($alerts{'large log'} =~ s/10 GB/1 kB/r), 'beyond its threshold, the log raises "large log"');
 
-$pg->run(q{UPDATE htable_backup.base SET logged_at = logged_at - interval '5 days'});
+# The trigger would record this change as a gap.
+$pg->run('ALTER TABLE htable_backup.base DISABLE TRIGGER log_gap',
+	q{UPDATE htable_backup.base SET logged_at = logged_at - interval '5 days'},
+	'ALTER TABLE htable_backup.base ENABLE ALWAYS TRIGGER log_gap');
 is($pg->value(q{SELECT max(finished_at) < now() - interval '4 days' FROM htable_backups}) . raised(), 1,
 	'an old backup raises nothing in a database without writes');
 
