@@ -40,7 +40,7 @@ my @fenced = ('TABLE item', 'SELECT count(*) FROM item', 'SELECT id FROM item WH
 	"SELECT htable_drop_table('hbase', '$item', true)", "SELECT htable_alter_family('hbase', '$item', 'add', 'e')",
 	"SELECT htable_compact('hbase', '$item')", "CREATE FOREIGN TABLE new $cells; TABLE new",
 	"SELECT htable_drop_table('hbase', table_name, true) FROM htable_indexes",
-	'CALL htable_backup()', 'SELECT htable_backup_end()', "SET LOCAL $parallel = on; SELECT n_of(1)",
+	q{CALL htable_backup('1 day')}, 'SELECT htable_backup_end()', "SET LOCAL $parallel = on; SELECT n_of(1)",
 	"CREATE FOREIGN TABLE steps () SERVER hbase OPTIONS (table_name '$item', family 'd', updatable 'false');"
 	. " ALTER TABLE steps ADD k bytea OPTIONS (column ':key'); TABLE steps");
 
@@ -102,9 +102,9 @@ for ([ $physical, 'DROP FOREIGN TABLE item, earlier, later CASCADE' ],
 }
 $pg->session('postgres')->do('CREATE DATABASE unrelated');
 my $unrelated = $pg->session('unrelated');
-$unrelated->do('CREATE EXTENSION htable_fdw');
+$unrelated->do('CREATE EXTENSION htable_fdw; SELECT htable_backup_end()');
 $t->make_server($unrelated, 'hbase');
-$unrelated->do('CREATE FOREIGN TABLE "no name" () SERVER hbase; CREATE SCHEMA htable_backup');
+$unrelated->do('CREATE FOREIGN TABLE "no name" () SERVER hbase');
 $unrelated->do($_) for 'CREATE TABLE apart (id int PRIMARY KEY, n int UNIQUE)',
 	"SELECT htable_move('apart', 'hbase', '" . $app->name('apart') . "')", 'DROP FOREIGN TABLE apart';
 is(outcome($unrelated, $unused), 1, '... but a database without backups lists that of a dropped table');
@@ -155,8 +155,8 @@ $standby->run('SELECT pg_promote()');
 $standby->stop;
 $standby->start;
 is(state_of($standby->db, 'UPDATE item SET n = n'), '', '... nor after its promotion and a restart');
+$app->renewed($standby->db);
 like($app->restore($standby->db), qr/^55000 .*force/s, '... so its restore needs force');
-is($app->restore($standby->db, 'force => true') =~ s/.*promoted.*/refused/sr, 'refused', '... and has a gap');
 $standby->finish;
 
 # ---- taking over ----
@@ -164,9 +164,12 @@ $standby->finish;
 $pg->shell('pg_dump -U postgres -Fc -f dump app; pg_restore -U postgres --clean --if-exists -d app dump');
 like(said($pg->db, 'TABLE item'), qr/^55000 .*created anew/s,
 	'a dump that is restored into its own database is fenced');
-like(said($pg->db, 'SELECT htable_backup_take_over()'), qr/^WARNING.*next backup/s, 'it can take over');
+$pg->run('BEGIN', 'SELECT htable_backup_take_over()');
+like($app->obstacle, qr/^The log .* taken over/, 'it can take over, which leaves a gap');
+$pg->run('COMMIT');
+like($app->renewed, qr/^renewal/, '... that closes by itself');
 $app->both('UPDATE item@ SET n = 3 WHERE id < 5');
-like(faults($pg->db, 'item') . $app->obstacle, qr/^The log .* taken over/, '... writes, and has a gap');
+is(faults($pg->db, 'item') . $app->obstacle, '', '... and it writes');
 
 # Another server has lower positions in the WAL than the log that it inherits.
 my $new = HTableNode->new('other', HTableBackup::SETTINGS);

@@ -24,7 +24,9 @@ $app->move('item', 'id int PRIMARY KEY, code text, n int',
 $pg->run(q{ALTER FOREIGN TABLE item OPTIONS (truncatable 'true')},
 	qq{SELECT htable_create_table('hbase', '$shared', '"d"')},
 	"CREATE FOREIGN TABLE shared (id int, n int) SERVER hbase OPTIONS (table_name '$shared', family 'd', key 'id')");
+$pg->run(q{ALTER FOREIGN TABLE item OPTIONS (mvcc 'off')});
 $app->backup;
+$app->use_up_renewals;
 
 # Returns the warnings or error of a restore in a new copy, and then its faults.
 sub restored
@@ -85,7 +87,8 @@ for ('OWNER TO plain', 'RENAME TO old')
 is(faults($pg->db, 'item'), '', '... not even in HBase');
 
 my $subscriber = $app->dumped('--schema-only');
-$pg->run('CREATE PUBLICATION everything FOR ALL TABLES', q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
+$pg->run('SET htable_fdw.allow_unpublished = on', 'CREATE PUBLICATION everything FOR ALL TABLES',
+	q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
 $subscriber->do("CREATE SUBSCRIPTION s CONNECTION 'host=$pg->{home} dbname=app user=postgres port=5432'"
 	. ' PUBLICATION everything WITH (create_slot = false)');
 eventually(sub { $subscriber->selectrow_array(q{SELECT bool_and(srsubstate IN ('r', 's')) FROM pg_subscription_rel}) });
@@ -181,9 +184,9 @@ $app->both(q{UPDATE item@ SET code = 'd' || id WHERE id < 10});
 my $newest = $app->backup;
 $app->drop_snapshots(@{ $pg->db->selectcol_arrayref("SELECT snapshot FROM htable_backup.base WHERE backup = '$newest'"
 	. " AND snapshot IS NOT NULL OR backup = '$previous' AND table_name ~ 'index'") });
-like(restored($copy = $app->template), qr/^55000 .*does not exist.*backup => '\Q$previous/s, 'a missing snapshot');
-is(restored($copy, "backup => '$previous'"), '',
-	'the previous backup serves, and an index without a snapshot is built');
+like(restored($copy = $app->template, "backup => '$newest'"), qr/^55000 .*does not exist.*Import/s,
+	'a missing snapshot');
+is(restored($copy), '', 'the previous backup serves, and an index without a snapshot is built');
 
 # The lock stops the restore between its checks and its first clone.
 ($previous, $newest) = map { $app->backup } 1, 2;

@@ -37,7 +37,7 @@ $app->move('orders', 'id bigint PRIMARY KEY, customer int REFERENCES customers O
 	. ' cents int', "INSERT INTO orders@ SELECT g, g, 'r' || g, 100 $all", 'CREATE INDEX ON orders@ (customer)',
 	'CREATE UNIQUE INDEX ON orders@ (upper(ref)) WHERE cents <= 100');
 $app->move('queue', 'id bigint PRIMARY KEY, n int');
-$pg->run(q{ALTER SERVER hbase OPTIONS (SET move_layout 'cells')});
+$pg->run(q{ALTER SERVER hbase OPTIONS (move_layout 'cells')});
 $app->move('ledger', 'id bigint PRIMARY KEY, n int, note text', "INSERT INTO ledger@ SELECT g, 0 $all",
 	'CREATE INDEX ON ledger@ (note)', 'CREATE INDEX ON ledger@ (id) WHERE n = 0');
 $app->both('CREATE TABLE late@ (id bigint PRIMARY KEY, n int)', "INSERT INTO late@ SELECT g, 0 $all",
@@ -58,7 +58,7 @@ DECLARE
 		'UPDATE late% SET n = $2 WHERE id = $1',
 		'DELETE FROM customers WHERE id = $1 + 1000'])[k];
 BEGIN
-	-- Without snapshot isolation in HBase, only a serial order gives both tables the same rows.
+	-- Only a serial order gives both tables the same rows.
 	PERFORM pg_advisory_xact_lock(k / 5);
 	IF k = 10 THEN PERFORM pg_advisory_xact_lock(0); END IF;
 	INSERT INTO customers DEFAULT VALUES RETURNING id INTO c;

@@ -12,9 +12,8 @@ use HTableUtils qw(outcome state_of);
 use Test::More;
 
 my $t = HTableTest->begin('features_together');
-my $app = HTableBackup->new($t, max_locks_per_transaction => 10, session_preload_libraries => 'htable_fdw');
+my $app = HTableBackup->new($t, max_locks_per_transaction => 10);
 my $pg = $app->{pg};
-$pg->run(q{ALTER SERVER hbase OPTIONS (mvcc 'on')});
 $app->move('customer', 'id int PRIMARY KEY, name text',
 	'CREATE UNIQUE INDEX ON customer@ (lower(name)) WHERE id < 100',
 	q{INSERT INTO customer@ SELECT g, 'c' || g FROM generate_series(1, 30) g});

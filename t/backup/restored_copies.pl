@@ -1,5 +1,5 @@
 # restored_copies.pl - a restored copy changes neither the original's tables nor their replication, a recovered server
-# can drop the tables that it has abandoned, and a restore warns of a name that HBase may have used before.
+# can retire the tables that it has abandoned, and a restore warns of a name that HBase may have used before.
 use strict;
 use warnings;
 
@@ -14,7 +14,7 @@ use Test::More;
 my $t = HTableTest->begin('restored_copies');
 my $app = HTableBackup->new($t);
 my $pg = $app->{pg};
-my $refused = qr/^55000 .*belongs to the database of which this one is a copy/s;
+my $refused = qr/^55000 .*belongs? to the database of which this one is a copy/s;
 my $item = $app->name('item');
 my @tables = qw(item event shipment);
 
@@ -58,14 +58,15 @@ subtest 'a restored copy changes no original' => sub {
 		map { ("$declare 'through'); $_", "$declare 'transaction'); $_") } 'TRUNCATE original', 'DELETE FROM original',
 		q{INSERT INTO original VALUES ('k', 'v')}, q{UPDATE original SET v = 'v' WHERE k = '\x80000001'};
 	like(said($copy, "CREATE TABLE new (id int PRIMARY KEY); SELECT htable_move('new', 'hbase', '$item')"),
-		qr/^42P07 (?!.*htable_drop_table).*of which this one is a copy/s, "a move's hint does not drop one");
+		qr/(?!.*htable_drop_table)$refused/s, "a move's hint does not drop one");
+	like(said($copy, drop($item)), $refused, 'it cannot drop an original while it declares the clone');
 	$copy->do("$declare 'transaction')");
 	is(outcome($copy, 'SELECT count(*) FROM original'), 20, 'it can read an original');
 	$copy->do('DROP FOREIGN TABLE original, item');
 	like(said($copy, drop($_)), $refused, "without its foreign table, it cannot drop $_") for $item, $index;
 	is(said($copy, drop("$home:$item")), '', 'it can drop its clone');
 	like(said($copy, drop($item)), $refused, '... and then still not the original');
-	like(said($copy, qq{SELECT htable_create_table('hbase', '$item', '"d"')}), qr/^42P07/, 'it cannot replace it');
+	like(said($copy, qq{SELECT htable_create_table('hbase', '$item', '"d"')}), $refused, 'it cannot replace it');
 	$t->make_server($copy, 'second');
 	$copy->do('CREATE ROLE application; ALTER SERVER hbase OWNER TO application');
 	like(said($copy, drop($item, 'second')), $refused, "another owner's foreign server makes no difference");
@@ -81,6 +82,36 @@ subtest 'a restored copy changes no original' => sub {
 	like(said($grandchild, "SELECT htable_flush('hbase', '$_')"), qr/$refused.*HINT: .*"$newest:/s,
 		"so does a restored copy of the copy: $_") for map { $_ . $app->name('shipment') } '', "$home:";
 	is(production(), $before, 'production keeps its rows and settings');
+};
+
+subtest 'a restored copy changes only its own namespace' => sub {
+	my ($copy, $home) = restored($app->template);
+	my $later = $app->name('later');
+	$app->move('later', 'id int PRIMARY KEY');
+	my $snapshot = $pg->value("SELECT snapshot FROM htable_backup.base WHERE table_name = '$later'");
+	$copy->do('CREATE TABLE later (id int PRIMARY KEY); CREATE TABLE next (LIKE later INCLUDING ALL)');
+	like(said($copy, $_), qr/(?!.*htable_drop_table)$refused.*only the namespace "$home"/s, "refused: $_")
+		for drop($later), "SELECT htable_alter_family('hbase', '$later', 'add', 'e')",
+		"SELECT htable_drop_snapshot('hbase', '$snapshot')", "SELECT htable_move('later', 'hbase', '$later')",
+		"CALL htable_move_concurrently('next', 'hbase', '${later}2')",
+		qq{SELECT htable_create_table('hbase', '${later}2', '"d"')};
+	$copy->do($_) for q{SELECT htable_move('later', 'hbase')}, q{CALL htable_move_concurrently('next', 'hbase')};
+	is(join(' ', grep { !/$app->{prefix}.*:$app->{prefix}/ } $app->tables("$home:")), "$home:later $home:next",
+		'its moves go there');
+	is(said($copy, $_), '', "it can run: $_")
+		for 'CREATE INDEX i ON later (id)', 'DROP INDEX i', 'DROP FOREIGN TABLE later', drop("$home:later"),
+		'SELECT htable_drop_snapshot($$hbase$$, unnest(snapshots)) FROM htable_backups';
+
+	$pg->run('DROP FOREIGN TABLE later');
+	$pg->session('postgres')->do('CREATE DATABASE bare');
+	my $bare = $pg->session('bare');
+	$bare->do('CREATE EXTENSION htable_fdw');
+	$t->make_server($bare, 'hbase');
+	$app->backup(undef, $bare);
+	$bare->disconnect;
+	$pg->session('postgres')->do('CREATE DATABASE early TEMPLATE bare');
+	my ($early) = restored($pg->session('early'));
+	like(said($early, drop($later)), $refused, 'so does a copy from before the first move');
 };
 
 # Once the index's creator is dropped, the copy counts as its heir, as after a point-in-time restore.
@@ -136,7 +167,7 @@ subtest "the manual's recipes leave production alone" => sub {
 			next unless $is_change || s/(?:DROP FOREIGN TABLE |htable_move_back\(')\K$name\b[\w, ]*/shipment/;
 			$copy->do('SAVEPOINT statement');
 			my $said = said($copy, s/'cf'/'d'/r =~ s/, htable_split_keys.*/)/r);
-			like($said, !$is_change ? qr/^(?!\w{5} ERROR)/ : /create_table/ ? qr/^42P07/ : $refused, s/\s+/ /gr);
+			like($said, !$is_change ? qr/^(?!\w{5} ERROR)/ : $refused, s/\s+/ /gr);
 			$copy->do('ROLLBACK TO statement') if $said =~ /ERROR/;
 		}
 		$copy->do('ROLLBACK');
@@ -179,7 +210,9 @@ subtest 'a restore warns of a name that may have been used' => sub {
 	like($said, $warns, 'in a namespace that exists');
 	is(scalar(() = $said =~ /WARNING/g), 1, '... once');
 	$app->drop_tables("$home:");
-	$pg->run("SELECT htable_drop_namespace('hbase', '$home')");
+	my ($hint) = said($pg->db, "SELECT htable_drop_namespace('hbase', '$home')") =~ /^55000 .*snapshots.*run: (.*)/s;
+	ok($hint, "the namespace stays while the copies' snapshots do");
+	$pg->run($hint, "SELECT htable_drop_namespace('hbase', '$home')");
 	like(said($app->template, "CALL htable_restore('$home')"), $warns, 'in one that has been dropped');
 };
 
@@ -210,25 +243,12 @@ subtest 'a recovered server drops the abandoned originals' => sub {
 	$app->restore($db);
 	my @originals = map { $app->tables($app->name($_)) } @tables;
 	is(scalar @originals, 4, 'they are three tables and an index');
-	like(said($db, drop($_)), qr/^(?!\w{5} ERROR)/, "it drops $_") for grep { $_ ne $item } reverse @originals;
-	like(said($db, drop($item)), qr/^WARNING: +dropping .* is a copy/, '... with a warning');
+	$db->do('ALTER SERVER hbase OPTIONS (DROP original_tables)');
+	is(said($db, drop($_)), '', "without the option, it drops $_") for reverse @originals;
 	is(faults($db, @tables) . join('', map { $app->tables($app->name($_)) } @tables), '', 'it keeps its own');
 	$db->do("SELECT htable_move_back('item'); SELECT htable_move('item', 'hbase', '$item')");
 	is(said($db, $_), '', "a new table of that name is its own: $_")
 		for 'UPDATE item SET n = n', 'TRUNCATE item', "SELECT htable_flush('hbase', '$item')";
-};
-
-subtest 'a name is free once the table has been dropped elsewhere' => sub {
-	my $gone = $app->name('gone');
-	$pg->run('DROP FOREIGN TABLE ' . join ', ', @tables);
-	$app->move('gone', 'id int PRIMARY KEY');
-	$app->backup;
-	my ($db) = restored($app->template);
-	$app->drop_tables($gone);
-	$db->do("SELECT htable_move_back('gone')");
-	$db->do($_) for 'BEGIN', "SELECT htable_move('gone', 'hbase', '$gone')", 'ROLLBACK';
-	$db->do("CALL htable_move_concurrently('gone', 'hbase', '$gone')");
-	is(said($db, 'INSERT INTO gone VALUES (1)'), '', 'a move can take it, also after a failed one');
 };
 
 $app->finish;

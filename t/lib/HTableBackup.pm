@@ -5,6 +5,9 @@
 #	$app->move($table, $columns, @sql)		creates a table and its twin, runs SQL on both, and moves the table
 #	$app->both(@sql)						runs each statement in one transaction for a table and its twin
 #	$app->backup($arguments)				calls htable_backup, and returns the backup's name
+#	$app->renewed($db)						waits until the worker has closed the gaps, and returns the backup's name
+#	$app->use_up_renewals					lets gaps stay open for an hour
+#	$app->age($interval)					makes the backups older
 #	$app->template							returns a session in a new copy of the database
 #	$app->dumped(@options)					likewise by pg_dump and pg_restore
 #	$app->restore($db, $arguments)			restores into a new namespace, and returns the warnings or the error
@@ -18,7 +21,7 @@ use strict;
 use warnings;
 
 use Exporter 'import';
-use HTableNode;
+use HTableNode qw(eventually);
 use HTableTest qw(messages_of);
 
 our @EXPORT_OK = qw(faults said);
@@ -31,7 +34,7 @@ sub new
 	my $self = bless { t => $t, prefix => "tap_$t->{name}_$$" . '_', copies => 0 }, $class;
 	$self->{pg} = HTableNode->new('app', SETTINGS, %settings);
 	$self->{keeper} = $t->connect;
-	$t->make_server($self->{pg}->db, 'hbase', move_layout => 'packed');
+	$t->make_server($self->{pg}->db, 'hbase');
 	return $self;
 }
 
@@ -64,10 +67,47 @@ sub backup
 {
 	my ($self, $arguments, $db) = @_;
 	$db //= $self->{pg}->db;
-	$db->do('CALL htable_backup(' . ($arguments // '') . ')');
+	$db->do('CALL htable_backup(' . ($arguments // q{ttl => '1 day'}) . ')');
 	$self->note_snapshots($db);
 	return scalar $db->selectrow_array(q{SELECT backup FROM htable_backup.base WHERE kind = 'backup'}
 		. ' ORDER BY logged_at DESC');
+}
+
+sub workers
+{
+	my ($self) = @_;
+	return $self->{pg}->value(q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'htable_fdw finisher'});
+}
+
+sub renewed
+{
+	my ($self, $db) = @_;
+	$db //= $self->{pg}->db;
+	my $newest = q{SELECT backup FROM (SELECT * FROM htable_backups ORDER BY started_at DESC LIMIT 1) b}
+		. q{ WHERE obstacle IS NULL AND finished_at > now() - interval '1 hour'};
+	my $name = eventually(sub { $db->selectrow_array($newest) }) or die "no renewal:\n", $self->{pg}->logged;
+	eventually(sub { !$self->workers });
+	return $name;
+}
+
+sub use_up_renewals
+{
+	my ($self) = @_;
+	for (1 .. 3)
+	{
+		said($self->{pg}->db, 'DELETE FROM htable_backup.log WHERE false');
+		$self->renewed;
+	}
+	return;
+}
+
+# The pause lets the next writer look at the backups.
+sub age
+{
+	my ($self, $interval) = @_;
+	my $shifts = join ', ', map {"$_ = $_ - interval '$interval'"} qw(logged_at expires_at keeps_log_until);
+	return $self->{pg}->run("ALTER TABLE htable_backup.base DISABLE TRIGGER log_gap; UPDATE htable_backup.base SET"
+		. " $shifts; ALTER TABLE htable_backup.base ENABLE ALWAYS TRIGGER log_gap", 'SELECT pg_sleep(0.25)');
 }
 
 sub template

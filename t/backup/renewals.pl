@@ -1,0 +1,160 @@
+# renewals.pl - backups renew themselves and close their gaps, with one worker that gets in nobody's way, and they keep
+# what earlier backups need.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableBackup qw(faults said);
+use HTableNode qw(eventually);
+use HTableTest;
+use Test::More;
+
+my $t = HTableTest->begin('renewals');
+my $app = HTableBackup->new($t, backups => 'undecided');
+my $pg = $app->{pg};
+$app->backup(q{ttl => '14 days'});
+$app->move($_, 'id int PRIMARY KEY, n int', "INSERT INTO $_@ SELECT g, 0 FROM generate_series(1, 10) g")
+	for qw(item other);
+
+# A session looks at the backups at its first write.
+sub write_item { return $pg->session->do('UPDATE item SET n = n + 1; UPDATE item_twin SET n = n + 1') }
+sub next_day { $app->age('26 hours'); write_item(); return $app->renewed }
+sub renewals { return $pg->value(q{SELECT count(*) FROM htable_backup.base WHERE kind = 'end' AND backup ^@ 'renewal'}) }
+sub shown { return $pg->value("SELECT $_[0] FROM htable_backups WHERE backup = '$_[1]'") }
+
+# Returns how many renewals a statement has caused.
+sub renewals_after
+{
+	my ($sql) = @_;
+	my $before = renewals();
+	said($pg->session, $sql);
+	$pg->run('SELECT pg_sleep(0.5)');
+	eventually(sub { !$app->workers });
+	return renewals() - $before;
+}
+
+sub declare
+{
+	my ($name) = @_;
+	return said($pg->db, "CREATE FOREIGN TABLE $name (id int, n int) SERVER hbase OPTIONS (table_name '"
+		. $app->name($name) . q{', key 'id', family 'd', exclusive 'true')});
+}
+
+sub create { return qq{SELECT htable_create_table('hbase', '} . $app->name($_[0]) . q{', '"d"')} }
+
+subtest 'age' => sub {
+	$app->age('24 hours');
+	is(renewals_after('UPDATE item SET n = n'), 0, 'a nightly schedule comes first');
+	$app->age('30 days');
+	is(renewals_after('TABLE item'), 0, 'a database without writes needs no renewal');
+	my $yesterday = $app->dumped;
+	write_item();
+	is(shown(q{date_trunc('hour', expires_at - started_at + '1 min')}, $app->renewed), '14 days',
+		'a write renews an old backup, with its ttl');
+	next_day() for 1, 2;
+	is($app->restore($yesterday) . faults($yesterday, 'item'), '', 'the ttl counts from the end of the next backup');
+};
+
+subtest 'called backups' => sub {
+	my $exported = $app->backup(q{ttl => '14 days'});
+	$app->backup(q{ttl => '1 hour'});
+	my $newest = (map { next_day() } 1 .. 3)[-1];
+	is(shown(q{expires_at - started_at > '13 days'}, $newest), 1, 'a single short ttl does not become the rule');
+	is(shown('obstacle IS NULL', $exported), 1, 'renewals keep the log of a called backup');
+	$app->drop_snapshots(@{ $pg->db->selectcol_arrayref(
+		q{SELECT snapshot FROM htable_backup.base WHERE snapshot ^@ 'renewal'}) });
+	my $copy = $app->template;
+	is($app->restore($copy) . faults($copy, qw(item other)), '', 'with only its snapshots left, a restore finds it');
+	$app->age('14 days');
+	next_day();
+	is(shown('count(*)', $exported), 0, 'it expires');
+	next_day();
+	is($pg->value('SELECT count(table_name) FROM htable_backup.log'), 1, '... and then the log is trimmed');
+};
+
+subtest 'gaps' => sub {
+	$pg->run(q{ALTER FOREIGN TABLE other OPTIONS (mvcc 'off', truncatable 'true')});
+	$app->age('2 hours');
+	is(renewals_after('TRUNCATE other, other_twin'), 0, 'a TRUNCATE is no gap');
+	is(renewals_after('BEGIN; TRUNCATE other; ROLLBACK') . $app->obstacle, 1, 'the gap of its ROLLBACK is closed');
+	$pg->run(create('declared'));
+	is(declare('declared'), '', 'a declaration needs no warning');
+	like($app->renewed, qr/^renewal/, '... since its gap is closed');
+	is(renewals_after('SET htable_fdw.write_mode = through; UPDATE other SET n = n; INSERT INTO other VALUES (1, 1)'), 0,
+		'mode "through" would open its gap again, and causes no renewal');
+	$pg->run('INSERT INTO other_twin VALUES (1, 1)');
+	my $alter = "SELECT htable_alter_family('hbase', '" . $app->name('item') . q{', 'alter', 'd', '{"VERSIONS": 2}')};
+	is(renewals_after($alter), 1, 'a third renewal in an hour');
+	like(said($pg->db, $alter), qr/^WARNING.*Call htable_backup soon/s, 'a further gap gets a warning');
+	$app->age('1 hour');
+	is(renewals_after('UPDATE item SET n = n') . $app->obstacle, 1, '... and is closed after that hour');
+};
+
+subtest 'missing tables' => sub {
+	$app->age('2 hours');
+	my $before = renewals();
+	declare('absent');
+	eventually(sub { renewals() > $before && !$app->workers });
+	like(said($pg->db, q{CALL htable_backup('14 days')}), qr/^WARNING: +the backup omits .*"absent"/,
+		'a table that HBase lacks stops no backup');
+	is(renewals_after(create('absent')) . $app->obstacle, 1, 'its creation adds it');
+
+	$app->age('15 days');
+	next_day() for 1, 2;
+	$app->both('UPDATE other@ SET n = 7');
+	$app->drop_tables($app->name('other'));
+	for (1 .. 3)
+	{
+		$app->age('26 hours');
+		is(renewals_after('UPDATE item SET n = n'), 1, "renewal $_ after the loss of a table");
+	}
+	my $copy = $app->template;
+	is($app->restore($copy) . faults($copy, qw(item other)), '', 'they keep the log that restores it');
+	$pg->run('DROP FOREIGN TABLE other, absent');
+};
+
+subtest 'the worker' => sub {
+	$app->age('26 hours');
+	my $migration = $pg->session;
+	$migration->do('BEGIN; ALTER FOREIGN TABLE declared ADD x int');
+	write_item() for 1 .. 5;
+	eventually(sub { $pg->value('SELECT count(*) FROM pg_locks WHERE NOT granted') });
+	is($app->workers, 1, 'there is one for each database');
+	is(said($migration, 'CREATE TABLE late (id int PRIMARY KEY); SELECT pg_sleep(1.2);'
+		. " SELECT htable_move('late', 'hbase', '" . $app->name('late') . q{'); COMMIT}), '',
+		'it does not deadlock with a migration');
+	$migration->disconnect;
+	$app->renewed;
+
+	$pg->run('CREATE ROLE application', 'GRANT USAGE ON FOREIGN SERVER hbase TO application',
+		'CREATE USER MAPPING FOR application SERVER hbase', 'DROP USER MAPPING FOR postgres SERVER hbase',
+		map {"ALTER TABLE $_ OWNER TO application"} qw(item declared late));
+	$app->age('15 days');
+	is(renewals_after('SET ROLE application; UPDATE item SET n = n'), 1, "it can use the owner's user mapping");
+	unlike($pg->logged, qr/could not drop snapshot/, '... also to drop snapshots');
+	$pg->run('CREATE USER MAPPING FOR postgres SERVER hbase');
+
+	# Many snapshots take longer than CREATE DATABASE waits.
+	$pg->run(('CREATE INDEX ON item (n)') x 20);
+	$app->age('26 hours');
+	write_item();
+	eventually(sub { $app->workers });
+	my $copy = eval { $app->template };
+	ok($copy, 'it gives way to CREATE DATABASE');
+	$app->renewed;
+	is($app->restore($copy) . faults($copy, 'item'), '', '... whose copy restores');
+	is($pg->value(q{SELECT count(*) FILTER (WHERE kind IN ('backup', 'move')) - count(*) FILTER (WHERE kind = 'end')}
+		. ' FROM htable_backup.base'), 0, '... and no failed attempt is left');
+
+	$pg->run('ALTER SYSTEM SET max_worker_processes = 0');
+	$app->age('26 hours');
+	$pg->stop;
+	$pg->start;
+	like(said($pg->db, 'UPDATE item SET n = n'), qr/^WARNING.*renewal.*max_worker_processes/s,
+		'without a free process, the writer is warned');
+};
+
+$app->finish;
+done_testing();
