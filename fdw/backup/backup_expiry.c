@@ -87,42 +87,115 @@ drop_backup(Relation base, const HtableBackup *backup)
 		delete_event(base, backup->end);
 }
 
+/* Deleting events needs a registered snapshot, which the caller releases. */
+static const HtableBackupSurvey *
+read_events(Relation base, Snapshot *snapshot)
+{
+	return htable_backup_group_events(htable_backup_events(base, *snapshot = RegisterSnapshot(GetLatestSnapshot())));
+}
+
 void
-htable_backup_remove_failed(void)
+htable_backup_remove_failed(const char *running)
 {
 	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
-	const HtableBackup *previous = NULL;
+	Snapshot	snapshot;
 	ListCell   *lc;
 
-	foreach(lc, htable_backup_group_events(htable_backup_events(base, SnapshotSelf))->backups)
+	foreach(lc, read_events(base, &snapshot)->backups)
 	{
-		if (((HtableBackup *) lfirst(lc))->start->kind != HTABLE_EVENT_BACKUP)
-			continue;
-		if (previous != NULL && previous->end == NULL)
-			drop_backup(base, previous);
-		previous = lfirst(lc);
+		const HtableBackup *backup = lfirst(lc);
+
+		if (backup->start->kind == HTABLE_EVENT_BACKUP && backup->end == NULL &&
+			strcmp(backup->start->backup, running) != 0)
+			drop_backup(base, backup);
 	}
+	UnregisterSnapshot(snapshot);
 	table_close(base, NoLock);
 }
 
-/* Could the backup or move restore a table that HBase has lost? */
-static bool
-has_missing_table(const HtableBackup *backup, const List *tables)
+/* ---- the ttl ---- */
+
+static int64
+ttl_of(const HtableBackupEvent *start)
 {
-	const ListCell *each;
+	return start->expires_at != 0 && IS_VALID_TIMESTAMP(start->expires_at) ?
+		Max(start->expires_at - start->logged_at, 0) : -1;
+}
+
+void
+htable_backup_begin_ttl(Relation base)
+{
+	const HtableBackup *newest = NULL;
+	Snapshot	snapshot;
+	ListCell   *lc;
+
+	foreach(lc, read_events(base, &snapshot)->backups)
+		newest = htable_backup_is_complete(lfirst(lc)) ? lfirst(lc) : newest;
+	if (newest != NULL && ttl_of(newest->start) >= 0)
+	{
+		HtableBackupEvent end = *newest->end;
+
+		delete_event(base, &end);
+		end.expires_at = GetCurrentTimestamp() + ttl_of(newest->start);
+		htable_event_insert(base, &end, false);
+	}
+	UnregisterSnapshot(snapshot);
+}
+
+/* Renewals pass their ttl on.  A call makes it longer at once, but only two in a row make it shorter. */
+int64
+htable_renewal_ttl(void)
+{
+	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock);
+	int64		last_called = PG_INT64_MAX;
+	int64		ttl = -1;
+	ListCell   *lc;
+
+	foreach(lc, htable_backup_events(base, NULL))
+	{
+		const HtableBackupEvent *start = lfirst(lc);
+		bool		is_called;
+
+		if (start->kind != HTABLE_EVENT_BACKUP || ttl_of(start) < 0)
+			continue;
+		is_called = htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED);
+		ttl = is_called ? Max(ttl_of(start), Min(last_called, ttl)) : ttl_of(start);
+		last_called = is_called ? ttl_of(start) : last_called;
+	}
+	table_close(base, AccessShareLock);
+	return ttl;
+}
+
+/* ---- old backups ---- */
+
+/* Has the backup or move a snapshot of a table that HBase has lost?  Removes such tables from the list. */
+static bool
+has_lost_table(const HtableBackup *backup, List **tables)
+{
+	int			before = list_length(*tables);
+	ListCell   *each;
 	const ListCell *lc;
 
-	foreach(each, tables)
+	foreach(lc, backup->snapshots)
 	{
-		const HtableBackupTable *table = lfirst(each);
-
-		foreach(lc, table->is_missing ? backup->snapshots : NIL)
+		foreach(each, *tables)
 		{
-			if (strcmp(((HtableBackupEvent *) lfirst(lc))->table_name, table->name) == 0)
-				return true;
+			if (strcmp(((HtableBackupEvent *) lfirst(lc))->table_name, ((HtableBackupTable *) lfirst(each))->name) == 0)
+				*tables = foreach_delete_current(*tables, each);
 		}
 	}
-	return false;
+	return list_length(*tables) < before;
+}
+
+/* Only a caller exports.  A backup that is kept for longer than the renewals must not let the log grow for as long. */
+static bool
+may_be_exported(const HtableBackup *backup, int64 renewal_ttl)
+{
+	const HtableBackupEvent *start = backup->start;
+
+	return htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED) && backup->snapshots != NIL &&
+		(renewal_ttl < 0 || (ttl_of(start) >= 0 && ttl_of(start) <= renewal_ttl) ||
+		 GetCurrentTimestamp() - start->logged_at <= renewal_ttl);
 }
 
 /*
@@ -130,13 +203,14 @@ has_missing_table(const HtableBackup *backup, const List *tables)
  * position from which the rest needs the log.  A move that has begun after the newest backup may still be running.
  */
 static HtableLogPosition
-drop_old_backups(Relation base, const List *backups, const List *tables)
+drop_old_backups(Relation base, const List *backups, List *lost_tables)
 {
 	TimestampTz now = GetCurrentTimestamp();
 	TimestampTz keeps_log_since = DT_NOEND;
 	HtableLogPosition horizon = {0};
 	List	   *older_moves = NIL;
-	bool		is_needed = false;
+	int64		renewal_ttl = htable_renewal_ttl();
+	bool		is_last_source = false;
 	int			newer = 0;
 	int			newer_calls = 0;
 	ListCell   *lc;
@@ -146,27 +220,29 @@ drop_old_backups(Relation base, const List *backups, const List *tables)
 		HtableBackup *backup = list_nth(backups, i);
 		const HtableBackupEvent *start = backup->start;
 		bool		keeps_log = start->keeps_log_until > now;
-		bool		has_expired = backup->expires_at != 0 && backup->expires_at <= now && !keeps_log;
+		TimestampTz expires_at = htable_backup_expires_at(backup);
+		bool		has_expired = newer >= KEPT_BACKUPS && expires_at != 0 && expires_at <= now && !keeps_log;
+		bool		is_exported;
 
-		if ((newer > 0 && backup->end == NULL) || (newer >= KEPT_BACKUPS && has_expired))
+		/* A lost table's last snapshot stays for ever, and so does the backup before its move. */
+		is_last_source |= backup->end != NULL && has_lost_table(backup, &lost_tables);
+		if ((newer > 0 && backup->end == NULL) || (has_expired && !is_last_source))
 		{
 			drop_backup(base, backup);
 			continue;
 		}
-		is_needed |= has_missing_table(backup, tables);
 		if (start->kind == HTABLE_EVENT_MOVE)
 			older_moves = lappend(older_moves, backup);
 		if (!htable_backup_is_complete(backup))
 			continue;
-		/* Only a caller exports, so no renewal takes the place of the last called backups. */
-		if (htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED) && backup->snapshots != NIL)
-			is_needed |= newer_calls++ < KEPT_BACKUPS;
+		is_exported = may_be_exported(backup, renewal_ttl) && newer_calls++ < KEPT_BACKUPS;
 		if (keeps_log)
 			keeps_log_since = Min(keeps_log_since, now - (start->keeps_log_until - start->logged_at));
-		if (newer++ < KEPT_BACKUPS || is_needed || start->logged_at > keeps_log_since)
+		if (newer++ < KEPT_BACKUPS ||
+			(!has_expired && (is_exported || is_last_source || start->logged_at > keeps_log_since)))
 			horizon = start->position;
 		older_moves = NIL;
-		is_needed = false;
+		is_last_source = false;
 	}
 	foreach(lc, older_moves)
 		drop_backup(base, lfirst(lc));
@@ -174,15 +250,15 @@ drop_old_backups(Relation base, const List *backups, const List *tables)
 }
 
 void
-htable_backup_remove_old(const List *tables)
+htable_backup_remove_old(List *lost_tables)
 {
 	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
 	Trimming	trimming = {htable_backup_open(HTABLE_BACKUP_LOG, RowExclusiveLock)};
-	Snapshot	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	const HtableBackupSurvey *survey = htable_backup_group_events(htable_backup_events(base, snapshot));
+	Snapshot	snapshot;
+	const HtableBackupSurvey *survey = read_events(base, &snapshot);
 	ListCell   *lc;
 
-	trimming.horizon = drop_old_backups(base, survey->backups, tables);
+	trimming.horizon = drop_old_backups(base, survey->backups, lost_tables);
 	foreach(lc, survey->changes)
 	{
 		if (htable_position_compare(((HtableBackupEvent *) lfirst(lc))->position, trimming.horizon) < 0)

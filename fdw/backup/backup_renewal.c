@@ -6,7 +6,6 @@
  */
 #include "backup.h"
 
-#include "access/table.h"
 #include "access/xact.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
@@ -18,32 +17,6 @@
 #define RETRY_MS	(5 * 60 * 1000)
 
 PGDLLEXPORT void htable_renewal_main(Datum database);
-
-/* The longer ttl of the last two backups keeps a single call with a short one from becoming the rule. */
-HtableBackupCall
-htable_next_renewal(void)
-{
-	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock);
-	HtableBackupCall call = {HTABLE_KIND_RENEWAL, -1, -1};
-	int64		previous = -1;
-	ListCell   *lc;
-
-	foreach(lc, htable_backup_group_events(htable_backup_events(base, NULL))->backups)
-	{
-		const HtableBackup *backup = lfirst(lc);
-		const HtableBackupEvent *start = backup->start;
-		int64		ttl = IS_VALID_TIMESTAMP(start->expires_at) && start->expires_at != 0 ?
-			Max(start->expires_at - start->logged_at, 0) : -1;
-
-		if (start->kind != HTABLE_EVENT_BACKUP)
-			continue;
-		call.ttl = Max(previous, ttl);
-		if (backup->end != NULL)
-			previous = ttl;
-	}
-	table_close(base, AccessShareLock);
-	return call;
-}
 
 static LOCKTAG
 worker_lock_tag(Oid database)
@@ -88,13 +61,12 @@ begin_briefly(void *call)
 static void
 renew_while_due(void)
 {
-	htable_renewal_postpone(RETRY_MS);
 	for (htable_backup_lock(true); htable_backup_is_due(); htable_backup_lock(true))
 	{
 		MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw renewal",
 													  ALLOCSET_DEFAULT_SIZES);
 		MemoryContext caller = MemoryContextSwitchTo(context);
-		HtableBackupCall call = htable_next_renewal();
+		HtableBackupCall call = {HTABLE_KIND_RENEWAL, htable_renewal_ttl(), -1};
 		ErrorData  *error = htable_attempt(begin_briefly, &call, true);
 
 		if (error == NULL)
@@ -110,9 +82,11 @@ renew_while_due(void)
 	htable_backup_unlock();
 }
 
+/* An error ends the worker after this call.  After a lesser message, unlock_worker cancels the pause. */
 static void
 describe_renewal(void *unused)
 {
+	htable_renewal_postpone(RETRY_MS);
 	errcontext("renewal of the backup of database %u", MyDatabaseId);
 }
 
@@ -125,6 +99,7 @@ htable_renewal_main(Datum database)
 	if (!lock_worker(DatumGetObjectId(database)))
 		return;
 	(void) htable_finisher_begin(database);
+	(void) htable_redo_require_shared();
 	error_context_stack = &context;
 	SetConfigOption("lock_timeout", "0", PGC_USERSET, PGC_S_OVERRIDE);
 	if (GetConfigOption("transaction_timeout", true, false) != NULL)

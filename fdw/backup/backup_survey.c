@@ -82,7 +82,6 @@ htable_backup_group_events(const List *events)
 {
 	HtableBackupSurvey *survey = palloc0_object(HtableBackupSurvey);
 	HtableBackup *last = NULL;
-	HtableBackup *replaced = NULL;
 	const ListCell *lc;
 
 	foreach(lc, events)
@@ -95,7 +94,6 @@ htable_backup_group_events(const List *events)
 		{
 			survey->backups = lappend(survey->backups, last = palloc0_object(HtableBackup));
 			last->start = event;
-			last->expires_at = event->expires_at;
 		}
 		else if (last == NULL || strcmp(last->start->backup, event->backup) != 0)
 			continue;
@@ -103,12 +101,6 @@ htable_backup_group_events(const List *events)
 			last->end = event;
 		else
 			last->snapshots = lappend(last->snapshots, event);
-		if (event->kind != HTABLE_EVENT_END || !htable_backup_is_complete(last))
-			continue;
-		/* Each copy that is made until now needs the previous backup. */
-		if (replaced != NULL && replaced->expires_at > 0 && !TIMESTAMP_IS_NOEND(replaced->expires_at))
-			replaced->expires_at += Max(event->logged_at - replaced->start->logged_at, 0);
-		replaced = last;
 	}
 	return survey;
 }
@@ -361,11 +353,11 @@ show_backup(const ReturnSetInfo *result, const HtableBackupSurvey *survey, const
 		shown.obstacle = psprintf("The snapshots could not be checked: %s", htable_redo_error_text(error));
 	tuplestore_putvalues(result->setResult, result->setDesc, (Datum[]) {
 		CStringGetTextDatum(backup->start->backup), TimestampTzGetDatum(backup->start->logged_at),
-		TimestampTzGetDatum(backup->end->logged_at), TimestampTzGetDatum(backup->expires_at),
+		TimestampTzGetDatum(backup->end->logged_at), TimestampTzGetDatum(htable_backup_expires_at(backup)),
 		snapshots_to_export(survey, backup), Int64GetDatum(survey->log_bytes),
 		shown.obstacle != NULL ? CStringGetTextDatum(shown.obstacle) : 0, fence != NULL ? CStringGetTextDatum(fence) : 0
 	}, (bool[]) {
-		false, false, false, backup->expires_at == 0, false, false, shown.obstacle == NULL, fence == NULL
+		false, false, false, htable_backup_expires_at(backup) == 0, false, false, shown.obstacle == NULL, fence == NULL
 	});
 }
 

@@ -67,13 +67,11 @@ events_call_for_renewal(const List *events)
 			newest = event;
 			is_due = true;
 			gaps = 0;
-		}
-		else if (event->kind == HTABLE_EVENT_END && newest != NULL && strcmp(event->backup, newest->backup) == 0)
-		{
-			is_due = now - event->logged_at > MAX_BACKUP_AGE;
 			recent += htable_backup_has_kind(event->backup, HTABLE_KIND_RENEWAL) &&
 				now - event->logged_at < USECS_PER_HOUR;
 		}
+		else if (event->kind == HTABLE_EVENT_END && newest != NULL && strcmp(event->backup, newest->backup) == 0)
+			is_due = now - event->logged_at > MAX_BACKUP_AGE;
 		/* A TRUNCATE that has committed makes up for its attempt. */
 		gaps += event->kind == HTABLE_EVENT_TRUNCATE ? -(gaps > 0) : needs_renewal(event);
 	}

@@ -408,7 +408,8 @@ htable_event_insert(Relation base, HtableBackupEvent *event, bool survives_abort
 	Row			row = {{
 			CStringGetTextDatum(htable_event_kinds[event->kind].name), Int16GetDatum(HTABLE_BACKUP_FORMAT),
 			Int32GetDatum(event->position.epoch), LSNGetDatum(event->position.lsn),
-			TimestampTzGetDatum(event->logged_at = GetCurrentTimestamp()), TimestampTzGetDatum(event->expires_at),
+			TimestampTzGetDatum(event->logged_at = event->logged_at != 0 ? event->logged_at : GetCurrentTimestamp()),
+			TimestampTzGetDatum(event->expires_at),
 			TimestampTzGetDatum(event->keeps_log_until), UInt64GetDatum(event->cluster)
 	}};
 

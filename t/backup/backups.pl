@@ -118,18 +118,19 @@ $app->age('24 hours');
 splice @names, 2, 2, split /,\d(?:; )?/, backups() =~ s/^.*?; //r;
 $app->both('UPDATE item@ SET n = 7');
 push @names, map { $app->backup('') } 1 .. 2;
-is(backups(), "$names[2],0; $names[3],0; $names[4],0; $names[5],1; $names[6],1", 'without a ttl, snapshots outlast their log');
+is(backups(), "$names[2],0; $names[3],0; $names[4],0; $names[5],1; $names[6],1",
+	'without a ttl, snapshots outlast their log');
 is($pg->value('SELECT count(table_name) FROM htable_backup.log'), 0, 'the old log is deleted');
 
 like(said($pg->db, 'SET client_min_messages = notice; SELECT htable_backup_end()'), qr/snapshot "\Q$names[5]/,
 	'the end of the backups names the snapshots that stay');
 is(outcome($pg->db, q{SELECT to_regclass('htable_backup.log') IS NULL, ftoptions::text ~ 'backup_identity'}
 	. ' FROM pg_foreign_table'), '1,0', '... and leaves neither log nor identity');
-$pg->run('BEGIN', 'UPDATE item SET n = 8 WHERE id = 1');
+$pg->run(q{ALTER FOREIGN TABLE item OPTIONS (mvcc 'off')}, 'BEGIN', 'UPDATE item SET n = 8 WHERE id = 1');
 my $next = 'SELECT pg_snapshot_xmax(pg_current_snapshot())';
 my $before = $pg->value($next);
 $pg->run('COMMIT');
-is($pg->value($next), $before, 'a COMMIT of one row needs no local transaction again');
+is($pg->value($next), $before, 'without mvcc, a COMMIT of one row needs no local transaction again');
 
 $app->finish;
 done_testing();

@@ -21,7 +21,13 @@ $app->move($_, 'id int PRIMARY KEY, n int', "INSERT INTO $_@ SELECT g, 0 FROM ge
 # A session looks at the backups at its first write.
 sub write_item { return $pg->session->do('UPDATE item SET n = n + 1; UPDATE item_twin SET n = n + 1') }
 sub next_day { $app->age('26 hours'); write_item(); return $app->renewed }
-sub renewals { return $pg->value(q{SELECT count(*) FROM htable_backup.base WHERE kind = 'end' AND backup ^@ 'renewal'}) }
+
+sub renewals
+{
+	return $pg->value(q{SELECT count(*) FROM htable_backup.base WHERE kind = 'end' AND backup ^@ 'renewal'}
+		. q{ AND logged_at > now() - interval '1 hour'});
+}
+
 sub shown { return $pg->value("SELECT $_[0] FROM htable_backups WHERE backup = '$_[1]'") }
 
 # Returns how many renewals a statement has caused.
@@ -51,7 +57,7 @@ subtest 'age' => sub {
 	is(renewals_after('TABLE item'), 0, 'a database without writes needs no renewal');
 	my $yesterday = $app->dumped;
 	write_item();
-	is(shown(q{date_trunc('hour', expires_at - started_at + '1 min')}, $app->renewed), '14 days',
+	is(shown(q{expires_at - started_at}, $app->renewed), '14 days',
 		'a write renews an old backup, with its ttl');
 	next_day() for 1, 2;
 	is($app->restore($yesterday) . faults($yesterday, 'item'), '', 'the ttl counts from the end of the next backup');
@@ -66,12 +72,25 @@ subtest 'called backups' => sub {
 	$app->drop_snapshots(@{ $pg->db->selectcol_arrayref(
 		q{SELECT snapshot FROM htable_backup.base WHERE snapshot ^@ 'renewal'}) });
 	my $copy = $app->template;
-	is($app->restore($copy) . faults($copy, qw(item other)), '', 'with only its snapshots left, a restore finds it');
+	like($app->restore($copy, "backup => '$newest'", 'allow_gaps => true'), qr/^55000 .*Import the missing/s,
+		'a restore without any snapshot keeps the log');
+	is($app->restore($copy) . faults($copy, qw(item other)), '', 'a restore finds the called backup');
 	$app->age('14 days');
 	next_day();
 	is(shown('count(*)', $exported), 0, 'it expires');
 	next_day();
 	is($pg->value('SELECT count(table_name) FROM htable_backup.log'), 1, '... and then the log is trimmed');
+
+	my $monthly = $app->backup(q{ttl => '20 days'});
+	$app->backup(q{ttl => '2 days'}) for 1, 2;
+	my $permanent = $app->backup('');
+	is(shown('expires_at - started_at', next_day()), '2 days', 'two calls shorten the ttl, and one without keeps it');
+	next_day() for 1 .. 3;
+	is(shown('obstacle', $permanent) =~ /does not reach back/, 1, 'a backup without a ttl does not keep the log');
+	$app->age('15 days');
+	next_day();
+	is(shown('count(*)', $monthly), 0, 'a backup expires also if those after it have');
+	$app->backup(q{ttl => '14 days'});
 };
 
 subtest 'gaps' => sub {
@@ -82,7 +101,7 @@ subtest 'gaps' => sub {
 	$pg->run(create('declared'));
 	is(declare('declared'), '', 'a declaration needs no warning');
 	like($app->renewed, qr/^renewal/, '... since its gap is closed');
-	is(renewals_after('SET htable_fdw.write_mode = through; UPDATE other SET n = n; INSERT INTO other VALUES (1, 1)'), 0,
+	is(renewals_after('SET htable_fdw.write_mode = through; INSERT INTO other VALUES (1, 1)'), 0,
 		'mode "through" would open its gap again, and causes no renewal');
 	$pg->run('INSERT INTO other_twin VALUES (1, 1)');
 	my $alter = "SELECT htable_alter_family('hbase', '" . $app->name('item') . q{', 'alter', 'd', '{"VERSIONS": 2}')};
@@ -112,7 +131,19 @@ subtest 'missing tables' => sub {
 	}
 	my $copy = $app->template;
 	is($app->restore($copy) . faults($copy, qw(item other)), '', 'they keep the log that restores it');
+	$app->age('15 days');
+	renewals_after('UPDATE item SET n = n');
+	like($app->restore($copy = $app->template, 'allow_gaps => true') . $copy->selectrow_array('SELECT id FROM other'),
+		qr/"other" may be wrong.*1\z/s, '... and after the ttl its last snapshot, which allow_gaps finds');
 	$pg->run('DROP FOREIGN TABLE other, absent');
+
+	$pg->run(create('slow'), 'BEGIN');
+	declare('slow');
+	said($pg->session, 'DELETE FROM htable_backup.log WHERE false');
+	eventually(sub { $pg->value('SELECT count(*) FROM pg_locks WHERE NOT granted') });
+	$pg->run('COMMIT');
+	like($app->renewed, qr/^renewal/, 'a renewal waits for a table that is being declared');
+	$pg->run('DROP FOREIGN TABLE slow');
 };
 
 subtest 'the worker' => sub {

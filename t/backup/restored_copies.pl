@@ -190,6 +190,7 @@ subtest 'the option is checked, and stops no writes of other owners' => sub {
 
 subtest 'a table that is not restored stays the original\'s' => sub {
 	my $late = $app->name('late');
+	$app->use_up_renewals;
 	$pg->run(qq{SELECT htable_create_table('hbase', '$late', '"d"')},
 		"CREATE FOREIGN TABLE late (id int) SERVER hbase OPTIONS (table_name '$late', key 'id', family 'd',"
 		. " exclusive 'true')");
@@ -197,7 +198,7 @@ subtest 'a table that is not restored stays the original\'s' => sub {
 	like($app->restore($copy, 'allow_gaps => true'), qr/"late" is not restored/, 'the restore omits it');
 	like(said($copy, 'DROP FOREIGN TABLE late; ' . drop($late)), $refused, 'the copy cannot drop it');
 	said($copy, 'SELECT htable_backup_take_over()');
-	unlike(said($copy, 'DROP FOREIGN TABLE late; ' . drop($late)), qr/ERROR/, '... until it takes it over');
+	is(said($copy, 'DELETE FROM late'), '', 'it writes it once it has taken it over');
 	$pg->run('DROP FOREIGN TABLE late');
 	$app->backup;
 };

@@ -86,7 +86,8 @@ note "snapshots: @snapshots\nrecords of the log: @records";
 # Each backup has two snapshots.  Each day has two records, and the log reaches back to the last export but one.
 cmp_ok(max(@snapshots), '<=', 2 * (KEPT_DAYS + 3 + 3), 'the snapshots are bounded by the ttl');
 cmp_ok(max(@records), '<=', 2 * 2 * WEEK + 2, 'the log is bounded by two exports');
-my @left = grep { said($app->{keeper}, "SELECT htable_drop_snapshot('hbase', '$_')") eq '' } keys %{ $app->{snapshots} };
+my @left = grep { said($app->{keeper}, "SELECT htable_drop_snapshot('hbase', '$_')") eq '' }
+	keys %{ $app->{snapshots} };
 is(scalar @left, $snapshots[-1], 'HBase has no other snapshots of these backups');
 
 $app->finish;
