@@ -16,7 +16,6 @@ my $t = HTableTest->begin('before_switch');
 my ($db, $mover) = map { $t->connect } 1, 2;
 my $name = $t->table('t');
 my $call = "CALL htable_move_concurrently('t', 'hbase', '$name')";
-$db->do(q{ALTER SERVER hbase OPTIONS (move_layout 'packed')}) if !$ENV{HTABLE_TEST_LAYOUT};
 $db->do(q{CREATE TABLE t (tenant text, id int, code int UNIQUE, doc text, PRIMARY KEY (tenant, id));
 	INSERT INTO t SELECT 't' || g % 3, g, g, repeat('d', 999) FROM generate_series(1, 100) g});
 

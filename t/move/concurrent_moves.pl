@@ -13,7 +13,7 @@ use Test::More;
 
 my $t = HTableTest->begin('concurrent_moves');
 my ($db, $mover) = map { $t->connect } 1, 2;
-$_->do(q{LOAD 'htable_fdw'; SET client_min_messages = error; SET search_path = s, public}) for $db, $mover;
+$_->do(q{SET client_min_messages = error; SET search_path = s, public}) for $db, $mover;
 my $name = $t->table('t');
 my $call = "CALL htable_move_concurrently('t', 'hbase', '$name')";
 my $plain = 'CREATE TABLE t (id int PRIMARY KEY, v text, n int);'
@@ -72,7 +72,7 @@ for my $case ([ cells => 'keys and indexes', $shop ], [ packed => 'keys and inde
 	} "SELECT htable_move('t', 'hbase', '$name')", $call;
 	is_deeply($dumps[1], $dumps[0], "both moves give the same table: $layout, $what");
 }
-$db->do("ALTER SERVER hbase OPTIONS (SET move_layout '@{[ $ENV{HTABLE_TEST_LAYOUT} // 'cells' ]}')");
+$db->do("ALTER SERVER hbase OPTIONS (SET move_layout '@{[ $ENV{HTABLE_TEST_LAYOUT} // 'packed' ]}')");
 is(value($db, q{SELECT reltuples FROM pg_class WHERE oid = 't'::regclass}), 99, 'the moved table is analyzed');
 is(value($db, q{SELECT relpages > 0 AND EXISTS (SELECT FROM pg_statistic WHERE starelid = oid) FROM pg_class}
 	. q{ WHERE oid = 't'::regclass}), 1, '... with its size in HBase and the statistics of its columns');

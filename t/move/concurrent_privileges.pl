@@ -7,16 +7,22 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableConcurrentMove qw(differences stop_before_switch);
 use HTableMove qw(value);
+use HTableNode;
 use HTableTest qw(messages_of);
 use HTableUtils qw(outcome state_of);
 use Test::More;
 
-my $t = HTableTest->begin('concurrent_privileges');
-my $db = $t->connect;
+plan skip_all => 'the private server does not log in by Kerberos' if $ENV{HTABLE_KEYTABS};
+
+# On a shared server, a member of pg_read_all_data without a user mapping would stop the moves of all other scripts.
+my $t = HTableTest->begin('concurrent_privileges', bare => 1);
+my $pg = HTableNode->new('app', autovacuum => 'off', 'htable_fdw.mirror_database' => '');
+my $db = $pg->db;
+$t->make_server($db, 'hbase');
 my $name = $t->table('t');
 my %role = map { $_ => "concurrent_privileges_$_" } qw(owner writer mighty);
 $db->do('SET client_min_messages = error');
-$db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_") for values %role;
+$db->do("CREATE ROLE $_") for values %role;
 $db->do(<<"SQL");
 GRANT pg_read_all_data, pg_write_all_data TO $role{mighty};
 CREATE SCHEMA open; GRANT ALL ON SCHEMA open TO PUBLIC;
@@ -30,10 +36,8 @@ ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO PUBLIC;
 ALTER DEFAULT PRIVILEGES FOR ROLE $role{owner} GRANT ALL ON TABLES TO PUBLIC;
 SET ROLE $role{owner}; INSERT INTO t VALUES ('a', 100); RESET ROLE; RESET test.who
 SQL
-my $options = value($db, q{SELECT coalesce('OPTIONS (' || string_agg(format('%I %L', option_name, option_value), ', ')}
-	. q{ || ')', '') FROM pg_user_mappings, pg_options_to_table(umoptions)});
-$db->do("CREATE USER MAPPING FOR $role{owner} SERVER hbase $options");
-my %as = map { $_ => $t->connect } keys %role;
+$db->do("CREATE USER MAPPING FOR $_ SERVER hbase") for values %role;
+my %as = map { $_ => $pg->session } keys %role;
 $as{$_}->do("SET ROLE $role{$_}; SET search_path = open, public") for keys %role;
 my $call = "CALL htable_move_concurrently('t', 'hbase', '$name')";
 
@@ -50,7 +54,7 @@ my $log = value($db, q{SELECT 'htable_move_log_' || 't'::regclass::oid});
 my $copy = value($db, 'SELECT ftrelid::regclass FROM pg_foreign_table');
 is(outcome($as{$_}, "TABLE $log"), 'SQLSTATE 42501', "the $_ cannot read the log") for qw(owner writer);
 is(outcome($as{writer}, "TABLE $copy"), 'SQLSTATE 42501', 'default privileges do not reach the copy');
-is(outcome($t->connect, $_), 'SQLSTATE 42501', 'nobody uses the copy: ' . s/\Q$copy\E/it/r)
+is(outcome($pg->session, $_), 'SQLSTATE 42501', 'nobody uses the copy: ' . s/\Q$copy\E/it/r)
 	for "TABLE $copy", "COPY $copy FROM PROGRAM 'echo c,1' CSV", "SELECT htable_move_back('$copy')";
 is(outcome($as{mighty}, "TABLE $log"), '', 'pg_read_all_data sees no key');
 $db->do("ALTER ROLE $role{mighty} BYPASSRLS");
@@ -74,8 +78,11 @@ CREATE OPERATOR = (FUNCTION = caught, LEFTARG = code, RIGHTARG = code);
 CREATE VIEW in_the_way AS TABLE $log
 SQL
 $db->do(q{CREATE TABLE twin AS TABLE t; SET search_path = open, public; SET client_min_messages = warning});
-like(messages_of($db, $call), qr/no user mapping.*$role{mighty}.*no user mapping/s,
-	'a missing user mapping is reported before the switch');
+$db->do("DROP USER MAPPING FOR $role{mighty} SERVER hbase");
+like(state_of($db, $call) . $db->errstr, qr/^55000.*user mapping.*$role{mighty}/s,
+	'a resumed move is refused if a member of pg_read_all_data has lost its user mapping');
+$db->do("CREATE USER MAPPING FOR $role{mighty} SERVER hbase");
+$db->do($call);
 is(value($db, q{SELECT relkind, (SELECT count(*) FROM ran) FROM pg_class WHERE relname = 't'}), 'f 0',
 	"another role's objects neither run nor block the switch");
 is(value($db, q{SELECT coalesce(current_setting('test.who', true), '')}), '',
@@ -83,7 +90,5 @@ is(value($db, q{SELECT coalesce(current_setting('test.who', true), '')}), '',
 $db->do('ALTER DOMAIN checked DROP CONSTRAINT checked_check');
 is(differences($db, 't', 'twin'), 0, 'the rows are equal');
 
-$_->disconnect for values %as;
-$db->do('SET client_min_messages = error');
-$db->do("DROP OWNED BY $_ CASCADE; DROP ROLE $_") for values %role;
+$pg->finish;
 done_testing();

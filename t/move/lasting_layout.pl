@@ -19,7 +19,7 @@ my $t = HTableTest->begin('lasting_layout', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '');
 my $db = $pg->db;
 my $prefix = $t->table('t');
-$t->make_server($db, 'hbase', move_layout => 'packed');
+$t->make_server($db, 'hbase');
 
 sub move
 {
@@ -65,15 +65,17 @@ $db->do("BEGIN; ALTER FOREIGN TABLE reading OPTIONS (SET exclusive 'false'); $dr
 is(outcome($db, q{SELECT position('secret' IN v) > 0 FROM kept}), 1,
 	"a shared table, whose COMMIT may fail after its writes, keeps the values in the DROP's transaction");
 $db->do('ROLLBACK');
+my $without_mvcc = q{ALTER FOREIGN TABLE reading OPTIONS (mvcc 'off')};
 for my $mode (qw(through transaction))
 {
+	$db->do($mode eq 'through' ? $without_mvcc : 'ALTER FOREIGN TABLE reading OPTIONS (DROP mvcc)');
 	$db->do("BEGIN; SET LOCAL htable_fdw.write_mode = '$mode'; $drop;"
 		. q{ UPDATE reading SET hash = '\x02' WHERE id = 5; ROLLBACK});
 	is(outcome($db, q{SELECT often, secret, encode(scan, 'escape') FROM reading WHERE id = 5}),
 		'1,secret 5,secret scan', "mode $mode: a ROLLBACK brings dropped columns back with their values");
 }
 $db->do("BEGIN; $drop; UPDATE reading SET hash = hash WHERE id = 1; COMMIT");
-$db->do($_) for 'UPDATE reading SET hash = NULL WHERE id BETWEEN 2 AND 3',
+$db->do($_) for 'UPDATE reading SET hash = NULL WHERE id BETWEEN 2 AND 3', $without_mvcc,
 	q{BEGIN; SET LOCAL htable_fdw.write_mode = 'through'; UPDATE reading SET hash = '\x03' WHERE id = 4; COMMIT},
 	q{INSERT INTO reading VALUES (5) ON CONFLICT (id) DO UPDATE SET hash = reading.hash || '\x04'};
 is(join('|', map { secrets_of_row($_) } 1 .. 6), '|||||_; scan', 'an UPDATE erases the dropped values of its rows');
@@ -148,8 +150,8 @@ $db->do('CREATE TABLE event (at serial, id serial, PRIMARY KEY (at, id)) PARTITI
 is(join(' ', move('old') =~ /key column "(\w+)" .* can no longer become a bigint/g), 'id',
 	"a partition's move warns of its parent's key, except for the partition key");
 
-$db->do(q{ALTER SERVER hbase OPTIONS (SET move_layout 'cells'); CREATE TABLE shared (id serial PRIMARY KEY, n int)});
-like(move('shared') . columns_with('shared', 'length'), qr/key column "id" .* can no longer become a bigint.*\n$/s,
+$db->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells'); CREATE TABLE loose (id serial PRIMARY KEY, n int)});
+like(move('loose') . columns_with('loose', 'length'), qr/key column "id" .* can no longer become a bigint.*\n$/s,
 	'a move into cells keeps the bytes of its key, and warns');
 
 # ---- recipes ----

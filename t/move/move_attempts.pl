@@ -9,7 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableMove qw(dump_of value);
-use HTableTest qw(put sqlstate_of wait_for);
+use HTableTest qw(create_extension put sqlstate_of wait_for);
 use HTableUtils qw(state_of);
 use Test::More;
 
@@ -38,6 +38,8 @@ sub make
 	return "CREATE TABLE $name (id int PRIMARY KEY, v text);"
 		. " INSERT INTO $name SELECT n, n FROM generate_series(1, 10) n";
 }
+
+sub delete_first_row { return $t->htool(join "\t", 'delete', $hbase{ $_[0] }, '\x80\x00\x00\x01', ('-') x 3) }
 
 sub works
 {
@@ -71,7 +73,7 @@ CREATE EVENT TRIGGER pause ON ddl_command_start WHEN TAG IN ('ALTER TABLE') EXEC
 SQL
 my %interruptions = (
 	57014 => sub { $other->do("SELECT pg_cancel_backend($_[0])") },
-	XX001 => sub { $t->htool(put($hbase{again}, "\x80\0\0\1", 'd', 'v', 'changed')) },
+	XX001 => sub { delete_first_row('again') },
 	'' => sub { $other->do("SELECT pg_terminate_backend($_[0], 60000)") });
 for my $state (sort keys %interruptions)
 {
@@ -94,7 +96,8 @@ $db->do('DROP FOREIGN TABLE peek');
 $db->do("DROP DATABASE IF EXISTS $t->{database}_other");
 $db->do("CREATE DATABASE $t->{database}_other TEMPLATE template0");
 my $elsewhere = $t->connect(database => "$t->{database}_other");
-$elsewhere->do('CREATE EXTENSION htable_fdw; ' . make('again'));
+create_extension($elsewhere);
+$elsewhere->do(make('again'));
 $t->make_server($elsewhere, 'hbase');
 is(state_of($elsewhere, move('again')), '42P07', '... nor by another database');
 $elsewhere->disconnect;
@@ -126,8 +129,10 @@ is(state_of($db, move('unused') . "; SELECT htable_drop_table('hbase', '$hbase{u
 is(kind('unused'), 'r 10', '... and the rows stay');
 
 $db->do(make('late'));
-$db->do('BEGIN; ' . move('late') . "; UPDATE late SET v = v || '+' WHERE id = 1");
-$t->htool(put($hbase{late}, "\x80\0\0\1", 'd', 'v', 'changed'));
+# Only the COMMIT of a shared table notices another writer.
+$db->do('BEGIN; ' . move('late') . q{; ALTER FOREIGN TABLE late OPTIONS (SET exclusive 'false');}
+	. q{ UPDATE late SET v = v || '+' WHERE id = 1});
+delete_first_row('late');
 is(state_of($db, 'COMMIT'), '40001', 'a COMMIT fails after it has marked the table as complete');
 is(state_of($other, move('late')), '42P07', '... which another session does not replace');
 works($db, move('late'), '... but the same session does');

@@ -14,9 +14,6 @@ use Test::More;
 my $t = HTableTest->begin('move_dependents');
 my $db = $t->connect;
 my %hbase = map { $_ => $t->table($_) } qw(planned event orders keyless twice leaf ddl_log);
-my @messages;
-local $SIG{__WARN__} = sub { push @messages, @_ };
-$db->{PrintWarn} = 1;
 my $role = "$t->{database}_role";
 $db->do("DROP ROLE IF EXISTS $role; CREATE ROLE $role");
 
@@ -74,9 +71,10 @@ GRANT INSERT ON audit TO $role;
 CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit VALUES (tg_tag); END';
 CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
 SQL
-@messages = ();
+like(state_of($db, 'SELECT ' . move('orders')) . $db->errstr, qr/^55000.*user mapping.* pg_monitor[.,]/s,
+	'a move is refused while a role with privileges could not use the table');
+$db->do('CREATE USER MAPPING FOR pg_monitor SERVER hbase');
 works('SELECT ' . move('orders'), "event triggers and constraints have the caller's search_path");
-like("@messages", qr/have no user mapping.* pg_monitor[.,]/s, 'the move warns of roles that cannot use the table');
 works('ALTER TABLE orders ADD price money; ALTER TABLE orders RENAME TO old_orders;'
 	. ' CREATE TABLE orders (id int PRIMARY KEY)', 'a new column may have any type');
 $db->do(q{ALTER FOREIGN TABLE old_orders OPTIONS (SET local_definition}

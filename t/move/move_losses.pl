@@ -1,5 +1,5 @@
-# move_losses.pl - a move says before its copy that the table loses snapshots or logical decoding, publications and
-# subscriptions warn of moved tables, and a subscriber does not truncate its publisher's table.
+# move_losses.pl - no slot or publication loses a moved table without consent, subscriptions warn of moved tables, and
+# a subscriber does not truncate its publisher's table.
 use strict;
 use warnings;
 
@@ -21,51 +21,100 @@ $pg->run(q{ALTER SERVER hbase OPTIONS (truncatable 'true')});
 sub move
 {
 	my ($db, $call, $table) = @_;
+	my $server = $table =~ /cells/ ? 'in_cells' : 'hbase';
 	$db->do("SET client_min_messages = notice; CREATE TABLE $table (id int PRIMARY KEY)");
-	return messages_of($db, "$call('$table', 'hbase', '" . $app->name($table) . q{')});
+	return messages_of($db, "$call('$table', '$server', '" . $app->name($table) . q{')});
 }
 
 my ($plain, $concurrent) = ('SELECT htable_move', 'CALL htable_move_concurrently');
 
-subtest 'a move into cells says that mvcc cannot apply' => sub {
-	my $notice = qr/NOTICE: [^\n]* is moved into cells, where the option "mvcc" cannot apply/;
-	unlike(move($pg->db, $plain, 'item') . move($pg->db, $concurrent, 'packed'), $notice, 'a packed one does not');
-	$pg->run(q{ALTER SERVER hbase OPTIONS (SET move_layout 'cells')});
-	like(move($pg->db, $plain, 'cells'), $notice, 'htable_move does');
-	like(move($pg->db, $concurrent, 'more_cells'), qr/$notice.*phase/s, 'a concurrent move does before its copy');
-	$pg->run(q{ALTER SERVER hbase OPTIONS (SET move_layout 'packed')}, 'DROP FOREIGN TABLE packed, cells, more_cells');
+my $consent = 'SET htable_fdw.allow_unpublished = on';
+
+subtest 'a move is exclusive and keeps snapshots in both layouts' => sub {
+	my $old = $pg->session;
+	$t->make_server($pg->db, 'in_cells', move_layout => 'cells');
+	for my $case ([ $plain, 'item' ], [ $concurrent, 'packed' ], [ $plain, 'cells' ], [ $concurrent, 'more_cells' ])
+	{
+		my ($call, $table) = @$case;
+		unlike(move($pg->db, $call, $table), qr/mvcc|exclusive|WARNING|ERROR/, "$table: the move asks for no option");
+		like($pg->value("SELECT ftoptions::text FROM pg_foreign_table WHERE ftrelid = '$table'::regclass"),
+			qr/exclusive=true/, '... the table is exclusive');
+		$old->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+		$pg->run("INSERT INTO $table VALUES (1)");
+		is(outcome($old, "SELECT count(*) FROM $table"), 0, '... and a snapshot misses a later row');
+		$old->do("COMMIT; DELETE FROM $table");
+	}
+	$old->disconnect;
+	$pg->run('ALTER FOREIGN TABLE cells OPTIONS (DROP exclusive)');
+	my $refer = 'CREATE TABLE referring (id int REFERENCES cells)';
+	like(said($pg->db, $refer), qr/\A42809 .*HINT: .*exclusive/s, 'a foreign key does not make a shared one exclusive');
+	unlike(said($pg->db, "ALTER FOREIGN TABLE cells OPTIONS (exclusive 'true'); $refer; DROP TABLE referring"),
+		qr/ERROR/, '... but its owner can');
+	$pg->run('DROP FOREIGN TABLE packed', 'DROP SERVER in_cells CASCADE');
 };
 
-subtest 'a move warns of the slots that lose the table' => sub {
+subtest 'a move is refused beside a slot that would lose the table' => sub {
 	plan skip_all => 'this PostgreSQL lacks the plugin test_decoding' if said($pg->db, q{LOAD 'test_decoding'});
 	$pg->session('postgres')->do(q{SELECT pg_create_logical_replication_slot('elsewhere', 'test_decoding')});
 	$pg->run(q{SELECT pg_create_logical_replication_slot('native', 'pgoutput')});
-	unlike(move($pg->db, $plain, 'first'), qr/slot/, 'not of those of pgoutput or of other databases');
+	unlike(move($pg->db, $plain, 'first'), qr/slot|ERROR/, 'not beside those of pgoutput or of other databases');
 	$pg->run(q{SELECT pg_create_logical_replication_slot('warehouse', 'test_decoding')});
-	my $warning = qr/WARNING: +replication slot "warehouse" gets no changes/;
-	like(move($pg->db, $plain, 'second'), $warning, 'htable_move warns');
-	like(move($pg->db, $concurrent, 'third'), qr/$warning.*phase create/s, 'a concurrent move warns at its start');
+	for my $case ([ $plain, 'second' ], [ $concurrent, 'third' ])
+	{
+		my ($call, $table) = @$case;
+		my $db = $pg->session;
+		my $refusal = move($db, $call, $table);
+		like($db->state . $refusal, qr/\A0A000ERROR.*slot "?warehouse.*\Q$consent\E/s, "$call is refused");
+		is(scalar $app->tables($app->name($table)), 0, '... before its copy');
+		$db->do("DROP TABLE $table; $consent");
+		unlike(move($db, $call, $table), qr/ERROR/, '... unless the setting of the hint is on');
+	}
 	$pg->session('postgres')->do(q{SELECT pg_drop_replication_slot('elsewhere')});
 	$pg->run('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots',
 		'DROP FOREIGN TABLE first, second, third');
 };
 
-subtest 'a publication warns of the moved tables that it omits' => sub {
+# Returns the SQLSTATE, warnings and error of statements, and rolls them back.
+sub tried
+{
+	my ($sql) = @_;
+	my $text = said($pg->db, "BEGIN; $sql");
+	$pg->run('ROLLBACK');
+	return $text;
+}
+
+subtest 'a moved table joins a publication only with consent' => sub {
 	$pg->run('CREATE SCHEMA apart; CREATE TABLE other (id int PRIMARY KEY)',
+		'CREATE TABLE whole (id int NOT NULL) PARTITION BY RANGE (id)',
 		q{CREATE FOREIGN TABLE shared (id int) SERVER hbase OPTIONS (key 'id', family 'd')});
-	my $omitted = sub { join ' ', said($pg->db, "$_[0]; DROP PUBLICATION p") =~ /"(\w+)" are not published|(ERROR)/g };
-	is($omitted->($_) =~ s/ +$//r, 'item', $_)
-		for 'CREATE PUBLICATION p FOR ALL TABLES', 'CREATE PUBLICATION p FOR TABLES IN SCHEMA public',
-		'CREATE PUBLICATION p; ALTER PUBLICATION p ADD TABLES IN SCHEMA public';
-	is($omitted->("CREATE PUBLICATION p FOR $_"), '', "not FOR $_") for 'TABLE other', 'TABLES IN SCHEMA apart';
-	like(said($pg->db, q{CREATE PUBLICATION p FOR ALL TABLES; SELECT htable_move('other', 'hbase')}),
-		qr/HINT: +Subscribers never get the changes of a moved table/, "a move's refusal says so too");
-	$pg->run('DROP FOREIGN TABLE shared', q{SELECT htable_add_parent('item')});
+	my $attach = 'ALTER TABLE whole ATTACH PARTITION item DEFAULT';
+	for my $sql (map({"CREATE PUBLICATION p $_"} 'FOR ALL TABLES', 'FOR TABLES IN SCHEMA public',
+			(map {"; ALTER PUBLICATION p $_ TABLES IN SCHEMA public"} qw(ADD SET)), "FOR TABLE whole; $attach",
+			'FOR TABLES IN SCHEMA apart; ALTER FOREIGN TABLE item SET SCHEMA apart'),
+		"$attach; CREATE PUBLICATION p FOR TABLE other; ALTER PUBLICATION p ADD TABLE whole")
+	{
+		like(tried($sql), qr/\A0A000 .*"item".*HINT: .*htable_fdw.allow_unpublished/s, "refused: $sql");
+		unlike(tried("$consent; $sql"), qr/ERROR/, '... unless the setting of the hint is on');
+	}
+	is(tried($_), '', "allowed: $_") for (map {"CREATE PUBLICATION p FOR $_"} 'TABLE other', 'TABLES IN SCHEMA apart',
+		'TABLES IN SCHEMA apart; ALTER FOREIGN TABLE shared SET SCHEMA apart'),
+		$attach, 'ALTER FOREIGN TABLE item SET SCHEMA apart';
+	like(tried("$consent; CREATE PUBLICATION p FOR ALL TABLES; SELECT htable_move('other', 'hbase')"),
+		qr/\A0A000 .*HINT: +Subscribers never get the changes of a moved table/s, 'a published table is never moved');
+
+	said($pg->db, "$consent; $attach; CREATE PUBLICATION p FOR TABLE whole; RESET htable_fdw.allow_unpublished");
+	unlike(tried($_), qr/ERROR/, "a publication that has the table already allows: $_")
+		for (map {"ALTER PUBLICATION p $_"} q{SET (publish = 'insert')}, 'ADD TABLE other', 'SET TABLE whole, other',
+			'ADD TABLES IN SCHEMA apart', 'DROP TABLE whole', 'RENAME TO q'),
+		'CREATE TABLE low (LIKE whole); ALTER TABLE whole ATTACH PARTITION low FOR VALUES FROM (0) TO (1)';
+	ok(eval { $app->dumped('--schema-only')->disconnect }, '... and its dump is restored') or diag $@;
+	$pg->run('DROP PUBLICATION p; ALTER TABLE whole DETACH PARTITION item; DROP TABLE whole',
+		'DROP FOREIGN TABLE shared', q{SELECT htable_add_parent('item')});
 };
 
 $pg->run('CREATE TABLE own (id int PRIMARY KEY)', 'CREATE TABLE relayed (id int PRIMARY KEY)');
 my $subscriber = $app->dumped('--schema-only');
-said($pg->db, 'CREATE PUBLICATION p FOR TABLE item, other, own, relayed WITH (publish_via_partition_root)');
+said($pg->db, "$consent; CREATE PUBLICATION p FOR TABLE item, other, own, relayed WITH (publish_via_partition_root)");
 $pg->run(q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
 $subscriber->do('DROP TABLE own');
 move($subscriber, $plain, 'own');

@@ -37,10 +37,11 @@ sub trial
 	return $state;
 }
 
-my ($owner, $member) = map { "$t->{database}_$_" } qw(owner member);
+my ($owner, $member, $admin) = map { "$t->{database}_$_" } qw(owner member admin);
 $db->do('CREATE COLLATION other_order FROM ' . ($t->has_icu ? '"und-x-icu"' : '"C.utf8"'));
 $db->do(<<"SQL");
-DROP ROLE IF EXISTS $owner, $member; CREATE ROLE $owner; CREATE ROLE $member IN ROLE $owner;
+DROP ROLE IF EXISTS $owner, $member, $admin;
+CREATE ROLE $owner; CREATE ROLE $member IN ROLE $owner; CREATE ROLE $admin SUPERUSER;
 GRANT USAGE ON FOREIGN SERVER hbase TO $owner;
 CREATE USER MAPPING FOR $owner SERVER hbase;
 CREATE FUNCTION tell(text) RETURNS bool IMMUTABLE LANGUAGE plpgsql
@@ -57,11 +58,16 @@ SQL
 
 # ---- what a move tells ----
 
-my $said = said(move('cold', 'drop_indexes => true'));
-like($said, qr/now omit the rows/, 'a move tells that dumps omit the rows');
-like($said, qr/sort key column "id" .* collation/, '... that a text key loses its order') if $t->has_icu;
-like($said, qr/no user mapping.*pg_monitor.*$member/s,
-	'... and that readers of the parent and members of a group need user mappings');
+my $move = move('cold', 'drop_indexes => true');
+is(state_of($db, $move), '55000', 'a move is refused while roles could no longer use the table');
+my ($remedy) = $db->errstr =~ /HINT: .*(CREATE USER MAPPING [^;]*);/;
+like($db->errstr, qr/user mapping.*pg_monitor.*$member/s, '... such as readers of the parent and members of a group');
+unlike($db->errstr, qr/$admin/, '... but not a superuser without privileges of its own');
+is(trial("$remedy; $move"), '', "the hint's user mapping is enough");
+$db->do("CREATE USER MAPPING FOR $_ SERVER hbase") for 'pg_monitor', $member;
+my $said = said($move);
+unlike($said, qr/user mapping/, '... and so is one for each of them');
+like($said, qr/sort key column "id" .* collation/, 'a move tells that a text key loses its order') if $t->has_icu;
 
 my $restore = q{BEGIN; ALTER TABLE event DETACH PARTITION cold; SELECT set_config('search_path', '', true);}
 	. q{ SET LOCAL check_function_bodies = off; %s;}
@@ -96,7 +102,7 @@ $db->do("BEGIN; $back");
 is(state_of($other, $drop), '55006', 'nor may another session drop the HBase table');
 $db->do('COMMIT');
 is(state_of($db, $drop) . value($db, 'SELECT id FROM cold'), 'b', 'after COMMIT it can be dropped');
-$db->do("DROP TABLE event; DROP USER MAPPING FOR $owner SERVER hbase; DROP OWNED BY $owner; DROP ROLE $owner, $member");
+$db->do("DROP TABLE event; DROP OWNED BY $owner, $member; DROP ROLE $owner, $member, $admin");
 
 my $example = abs_path("$FindBin::RealBin/../../examples/snapshot");
 is(trial(<<"SQL"), '55006', 'a snapshot is protected likewise');

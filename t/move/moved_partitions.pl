@@ -16,7 +16,6 @@ use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my $t = HTableTest->begin('moved_partitions');
-$t->connect->do("ALTER DATABASE $t->{database} SET session_preload_libraries = 'htable_fdw'");
 my ($db, $twin, @writers) = map { $t->connect } 1 .. 4;
 $twin->do('CREATE SCHEMA twin; SET search_path = twin');
 $db->do('CREATE SCHEMA app');
@@ -165,6 +164,7 @@ for my $sql (@local)
 	$new->do("SET search_path = app, public; $sql");
 	is(outcome($new, 'SELECT count(*) FROM htable_get_connections() c WHERE rpcs > 0'), 0, "no RPC: $sql");
 }
+$db->do('SET htable_fdw.allow_unpublished = on');
 my $publish = 'CREATE PUBLICATION p FOR TABLE event WITH (publish_via_partition_root%s)';
 for ([ sprintf($publish, ''), 1 ], [ sprintf($publish, q{, publish = 'insert'}), 0 ],
 	[ sprintf($publish, ' = off'), 0 ], [ 'ALTER TABLE event REPLICA IDENTITY FULL;' . sprintf($publish, ''), 0 ])

@@ -86,8 +86,7 @@ my $hbase_table = $t->table($$);
 both('CREATE TABLE # (id int PRIMARY KEY, ' . join(', ', map {"$_ $type{$_}"} @columns) . ')');
 insert();
 $db->do('SET client_min_messages = error');
-$t->make_server($db, 'packing', move_layout => 'packed');
-$db->do("SELECT htable_move('packed', 'packing', '$hbase_table')");
+$db->do("SELECT htable_move('packed', 'hbase', '$hbase_table')");
 
 my $selective = 'SELECT * FROM packed WHERE c_int4 = 7 AND c_uuid > \'' . '1' x 32 . q{' AND c_bool IS NULL};
 my ($filtered, $all) = map { sum0(plan_values(plan_of($db, $_), 'HBase Bytes')) } $selective, 'TABLE packed';
@@ -97,9 +96,9 @@ is(differences(map { ("SELECT id FROM # WHERE $_ IS NULL", "SELECT id FROM # WHE
 
 for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 8, 40))
 {
-	$db->do(qq{SELECT htable_alter_family('packing', '$hbase_table', 'alter', 'd',}
+	$db->do(qq{SELECT htable_alter_family('hbase', '$hbase_table', 'alter', 'd',}
 		. q{ '{"IS_MOB": true, "MOB_THRESHOLD": 20}')}) if $round == 7;
-	$db->do("SELECT htable_flush('packing', '$hbase_table')") if $round == 4 || $round == 7;
+	$db->do("SELECT htable_flush('hbase', '$hbase_table')") if $round == 4 || $round == 7;
 	$db->do('SET htable_fdw.enable_value_filter = ' . ($round % 8 == 5 ? 'off' : 'on'));
 	$db->do('BEGIN') if $round % 3 == 0;
 	is(differences(map { statement() } 1 .. 120), '', "round $round" . ($round >= 7 ? ', with MOB' : ''));

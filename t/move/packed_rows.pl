@@ -1,6 +1,6 @@
 # packed_rows.pl - a packed table stores the documented bytes, and does what a table of cells does.
 #
-# The other scripts of moves, indexes and keys run on packed tables with HTABLE_TEST_LAYOUT=packed.
+# The other scripts of moves, indexes and keys run on tables of cells with HTABLE_TEST_LAYOUT=cells.
 use strict;
 use warnings;
 
@@ -14,10 +14,8 @@ use HTableUtils qw(outcome plan_of plan_values state_of);
 use List::Util qw(sum0);
 use Test::More;
 
-my $t = HTableTest->begin('packed_rows', bare => 1);
+my $t = HTableTest->begin('packed_rows');
 my ($db, $other) = map { $t->connect } 1, 2;
-$db->do('CREATE EXTENSION htable_fdw');
-$t->make_server($db, 'hbase', move_layout => 'packed');
 HTableBulk::use_staging($db, 'hbase');
 
 sub stored { my ($name) = @_; return $t->table("$name$$") }
@@ -93,6 +91,7 @@ is(tried(sprintf $second, q{year bigint OPTIONS (column '_', element '1', positi
 
 $db->do('CREATE TABLE four (id int PRIMARY KEY, a int, b smallint, c bigint, d boolean)');
 move('four');
+$db->do(q{ALTER FOREIGN TABLE four OPTIONS (mvcc 'off')});
 my $id = 0;
 for my $dropped (qw(d a,b a,b,c,d))
 {
@@ -110,6 +109,7 @@ is(tried("ALTER TABLE four DROP a, DROP b, DROP c; $with_widths"), 1, 'a second 
 is(tried($with_widths), 'SQLSTATE 0A000', '... but only if the columns that it lacks are dropped');
 $db->do('CREATE TABLE words (id int PRIMARY KEY, word text)');
 move('words');
+$db->do(q{ALTER FOREIGN TABLE words OPTIONS (mvcc 'off')});
 $db->do(q{BEGIN; SET LOCAL client_min_messages = error; SET LOCAL htable_fdw.write_mode = through;}
 	. ' ALTER TABLE words DROP word; INSERT INTO words VALUES (1); ROLLBACK');
 is(outcome($db, 'TABLE words'), '1,NULL', 'a cell without declared elements is still a packed one');
@@ -157,7 +157,7 @@ $db->do('COMMIT');
 is(outcome($db, $written) - $before, 1, '... and writes no index entry');
 
 my $bulk = q{SET LOCAL htable_fdw.write_mode = bulk; INSERT INTO book (id, title) VALUES};
-$db->do(q{ALTER FOREIGN TABLE book OPTIONS (insert_mode 'upsert')});
+$db->do(q{ALTER FOREIGN TABLE book OPTIONS (insert_mode 'upsert', mvcc 'off')});
 is(state_of($db, "$bulk (4, 'Ulysses')") . outcome($db, 'SELECT * FROM book WHERE id = 4'), '4,Ulysses,NULL,NULL',
 	'a bulk load may omit columns of new rows');
 is(state_of($db, "$bulk (1, 'lost')") . outcome($db, 'SELECT price FROM book WHERE id = 1'), '0A0001.50',
@@ -198,9 +198,9 @@ $db->do("DROP OWNED BY $role; DROP ROLE $role");
 $db->do("CREATE TABLE $_ (id int PRIMARY KEY, a int, b int, c int, d int, e int, f int, g text); INSERT INTO $_"
 	. q{ SELECT i, 1, 2, 3, 4, 5, 6, repeat('g', 200) FROM generate_series(1, 33000) i}) for qw(loose tight);
 is(state_of($db, q{ALTER SERVER hbase OPTIONS (compression 'zip')}), 22023, 'an unknown codec is refused');
-$db->do(q{ALTER SERVER hbase OPTIONS (SET move_layout 'cells')});
+$db->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells')});
 like(move('loose'), qr/takes about \d+ MB in HBase.*HINT: .*move_layout.*compression/s, 'growth gets a hint');
-$db->do(q{ALTER SERVER hbase OPTIONS (SET move_layout 'packed', compression 'lzo', DROP bulk_storage)});
+$db->do(q{ALTER SERVER hbase OPTIONS (DROP move_layout, compression 'lzo', DROP bulk_storage)});
 like(move('tight'), qr/^ERROR: .*lzo/is, 'a codec that the cluster lacks fails the move');
 $db->do(q{ALTER SERVER hbase OPTIONS (SET compression 'gz'); CREATE INDEX ON tight (a)});
 like(move('tight'), qr/takes about [1-3]0\d\d kB in HBase\n[^\n]*\n(?!HINT)/, 'a compressed table is small');

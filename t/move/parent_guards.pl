@@ -18,11 +18,27 @@ $db->do($_) for "DROP ROLE IF EXISTS $role", "CREATE ROLE $role LOGIN", "CREATE 
 	"SELECT htable_move('event', 'hbase', '$hbase')", q{SELECT htable_add_parent('event')},
 	"GRANT ALL ON event_hbase TO $role", "GRANT EXECUTE ON FUNCTION htable_check_table TO $role";
 
-# Each statement gets a session that has yet to load the library.
 sub as_role { return outcome($t->connect(user => $role), $_[0]) }
 sub rolled_back { my $new = $t->connect; return messages_of($new, "BEGIN; $_[0]; ROLLBACK") }
 
-is(as_role('SELECT count(*) FROM event_hbase'), 1000, 'without row security, a grant on the partition is valid');
+my $count = 'SELECT count(*) FROM event_hbase';
+is(as_role($_), 'SQLSTATE 42501', "a grant on the partition alone does not allow $_") for $count,
+	'INSERT INTO event_hbase VALUES (0)', 'UPDATE event_hbase SET tenant = 0', 'DELETE FROM event_hbase';
+$db->do("GRANT SELECT (id), UPDATE (tenant) ON event TO $role");
+is(as_role($_), 1, "a grant of columns on the parent allows $_")
+	for 'SELECT min(id) FROM event_hbase', 'UPDATE event_hbase SET tenant = 1 WHERE id = 1';
+is(as_role($_), 'SQLSTATE 42501', "... but not $_")
+	for 'SELECT token FROM event_hbase', 'SELECT e FROM event_hbase e', 'UPDATE event_hbase SET token = 0 WHERE id = 1';
+$db->do("REVOKE ALL ON event_hbase FROM $role; GRANT SELECT (id) ON event_hbase TO $role");
+is(as_role('SELECT min(id) FROM event_hbase'), 1, '... also with a grant of columns on the partition');
+$db->do("GRANT ALL ON event, event_hbase TO $role");
+is(as_role($count), 1000, 'without row security, grants on both are valid');
+$db->do("REVOKE ALL ON event FROM $role");
+is(as_role($count), 'SQLSTATE 42501', 'a REVOKE on the parent holds for the partition');
+$db->do("GRANT ALL ON event_hbase TO $role; GRANT SELECT (id) ON event_hbase TO $role");
+is(outcome($db, "SELECT htable_remove_parent('event'); SELECT has_any_column_privilege('$role', 'event', 'SELECT')"), 0,
+	"htable_remove_parent does not revive the partition's grants");
+$db->do("SELECT htable_add_parent('event'); GRANT ALL ON event_hbase TO $role");
 $db->do($_) for 'ALTER TABLE event ENABLE ROW LEVEL SECURITY', 'CREATE POLICY own ON event USING (tenant = 1)',
 	"GRANT ALL ON event TO $role";
 is(as_role('UPDATE event SET tenant = 1'), 100, 'the parent applies its policy');
@@ -34,7 +50,7 @@ $db->do($_) for 'DROP POLICY own ON event', 'ALTER TABLE event DISABLE ROW LEVEL
 
 is(as_role('SELECT count(*) FROM event TABLESAMPLE BERNOULLI (1)'), 'SQLSTATE 0A000', 'a sample is refused');
 is(as_role('SELECT count(*) FROM event TABLESAMPLE SYSTEM (100)'), 1000, '... unless it has all rows');
-like(rolled_back("CREATE PUBLICATION p $_"), qr/WARNING.*"event_hbase" are not published/, "a publication $_ warns")
+like(rolled_back("CREATE PUBLICATION p $_"), qr/ERROR.*"event_hbase".*allow_unpublished/s, "no publication $_")
 	for 'FOR TABLE event', 'FOR ALL TABLES', '; ALTER PUBLICATION p ADD TABLES IN SCHEMA public';
 like(rolled_back(q{SELECT htable_move_back('event_hbase')}), qr/HINT.*htable_remove_parent/,
 	'moving back names the missing step');

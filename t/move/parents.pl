@@ -21,7 +21,6 @@ my ($owner, $reader, $other) = map {"$t->{database}_$_"} qw(owner reader other);
 $admin->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; CREATE USER MAPPING FOR $_ SERVER hbase")
 	for $owner, $reader, $other;
 $admin->do(<<"SQL");
-ALTER DATABASE $t->{database} SET session_preload_libraries = htable_fdw;
 ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction');
 GRANT CREATE ON SCHEMA public TO $owner;
 GRANT USAGE ON FOREIGN SERVER hbase TO $owner;

@@ -18,7 +18,7 @@ my $pg = HTableNode->new('app', autovacuum => 'off', 'htable_fdw.mirror_database
 	max_standby_streaming_delay => '3s');
 my ($db, $reader) = ($pg->db, $pg->session);
 my $name = $t->table('t');
-$t->make_server($db, 'hbase', move_layout => 'packed');
+$t->make_server($db, 'hbase');
 $pg->run(<<"SQL", "SELECT htable_move('kind', 'hbase', '${name}_kind'), htable_add_parent('kind')");
 CREATE TABLE up (id int PRIMARY KEY); CREATE TABLE kind (id int PRIMARY KEY);
 CREATE TABLE t (id int PRIMARY KEY, up int REFERENCES up ON DELETE CASCADE, kind int REFERENCES kind,

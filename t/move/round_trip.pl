@@ -14,7 +14,7 @@ use Test::More;
 my $t = HTableTest->begin('round_trip');
 my $db = $t->connect;
 my $version = value($db, 'SHOW server_version_num');
-my ($rich, $types, $unused) = map { $t->table($_) } qw(rich types unused);
+my ($rich, $types, $cells, $unused) = map { $t->table($_) } qw(rich types cells unused);
 
 # ---- edge values of every built-in type ----
 
@@ -91,6 +91,9 @@ AND (SELECT count(DISTINCT atttypid) FROM pg_attribute
   WHERE attrelid = 'types'::regclass AND atttypid IN (t.oid, t.typarray)) < 2 ORDER BY 1
 SQL
 
+$t->make_server($db, 'in_cells', move_layout => 'cells');
+$db->do('CREATE TABLE cells (LIKE types INCLUDING ALL); INSERT INTO cells TABLE types');
+
 # ---- all that belongs to a table or depends on it ----
 
 $db->do(<<'SQL');
@@ -118,6 +121,7 @@ COMMENT ON COLUMN "Rich table".note IS 'a column';
 COMMENT ON CONSTRAINT "the key" ON "Rich table" IS 'it''s the key';
 COMMENT ON INDEX "the key" IS 'an index';
 GRANT SELECT, UPDATE (note) ON "Rich table" TO pg_monitor;
+CREATE USER MAPPING FOR pg_monitor SERVER hbase;
 CREATE STATISTICS related ON n, amount FROM "Rich table";
 CREATE VIEW shown AS SELECT id, "Part 2", amount FROM "Rich table";
 CREATE MATERIALIZED VIEW kept AS SELECT sum(amount) FROM "Rich table";
@@ -134,8 +138,9 @@ SQL
 my $before = dump_of($t);
 $db->do("SET extra_float_digits = -5; SET search_path = ''; SET DateStyle = 'SQL, DMY'; SET htable_fdw.as_of = '1000'");
 is(state_of($db, qq{SELECT public.htable_move('public."Rich table"', 'hbase', '$rich'),}
-	. qq{ public.htable_move('public.types', 'hbase', '$types')}),
-	'', 'both tables are moved, whatever the settings are') or diag $db->errstr;
+	. qq{ public.htable_move('public.types', 'hbase', '$types'),}
+	. qq{ public.htable_move('public.cells', 'in_cells', '$cells')}),
+	'', 'the tables are moved, whatever the settings are') or diag $db->errstr;
 $db->do('RESET ALL');
 is(value($db, q{SELECT relkind, reltuples FROM pg_class WHERE relname IN ('types', 'Rich table') ORDER BY 2}),
 	'f 2 f 10', 'they are foreign tables, and analyzed');
@@ -163,7 +168,7 @@ my $copy = $t->connect(database => "$t->{database}_copy");
 for my $case ([ $db, $t, 'moved there and back, the tables dump identically' ],
 	[ $copy, { database => "$t->{database}_copy" }, '... also in the restored database' ])
 {
-	is(state_of($case->[0], q{SELECT htable_move_back('"Rich table"'), htable_move_back('types')}), '',
+	is(state_of($case->[0], q{SELECT htable_move_back(unnest(ARRAY['"Rich table"', 'types', 'cells']))}), '',
 		'the tables are moved back') or diag $case->[0]->errstr;
 	is_deeply(dump_of($case->[1]), $before, $case->[2]);
 }

@@ -13,7 +13,7 @@ use Test::More;
 
 my $t = HTableTest->begin('switch_in_gap');
 my ($db, $mover, $reader, @writers) = map { $t->connect } 1 .. 11;
-$_->do(q{LOAD 'htable_fdw'; SET client_min_messages = warning}) for $db, $mover, @writers;
+$_->do(q{SET client_min_messages = warning}) for $db, $mover, @writers;
 $mover->do('SET client_min_messages = notice');
 my $name = $t->table('t');
 my $warnings = '';

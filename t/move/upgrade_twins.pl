@@ -105,7 +105,7 @@ sub widen_key
 	return $foreign->do(q{SELECT htable_add_parent('t')});
 }
 
-$_->do(q{SET client_min_messages = error; SET timezone = 'UTC'; LOAD 'htable_fdw'}) for $local, $foreign;
+$_->do(q{SET client_min_messages = error; SET timezone = 'UTC'}) for $local, $foreign;
 $local->do(q{CREATE TYPE mood AS ENUM ('good', 'bad'); CREATE SCHEMA twin; SET search_path = twin, public});
 $foreign->do(q{ALTER SERVER hbase OPTIONS (unbuilt_indexes 'on')});
 $foreign->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells')}) if !$ENV{HTABLE_TEST_LAYOUT};

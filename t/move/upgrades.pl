@@ -14,7 +14,7 @@ use Test::More;
 my $t = HTableTest->begin('upgrades');
 my $db = $t->connect;
 my $name = $t->table('t');
-$db->do(q{LOAD 'htable_fdw'; SET client_min_messages = warning; SET timezone = 'UTC'; CREATE SCHEMA twin});
+$db->do(q{SET client_min_messages = warning; SET timezone = 'UTC'; CREATE SCHEMA twin});
 
 sub error_of { return state_of($db, $_[0]) . ' ' . ($db->errstr // '') }
 sub both { return map { state_of($db, "SET LOCAL search_path = $_; $_[0]") } qw(twin public) }
@@ -100,8 +100,7 @@ my $rename = q{ALTER TYPE mood RENAME VALUE 'bad' TO 'poor'};
 my ($remedy) = error_of($rename) =~ /Then run (ALTER [^.]*)\./;
 $db->do(q{UPDATE d SET m = 'good' WHERE m = 'bad'});
 is(state_of($db, "$remedy; $rename") . outcome($db, 'TABLE d'), '1,NULL; 2,good', "the hint frees a default's label");
-$db->do(q{ALTER FOREIGN TABLE d OPTIONS (exclusive 'true');
-	ALTER TABLE d ADD n int NOT NULL DEFAULT 1; CREATE INDEX ON d (n)});
+$db->do(q{ALTER TABLE d ADD n int NOT NULL DEFAULT 1; CREATE INDEX ON d (n)});
 is(state_of($db, 'ALTER TABLE d ALTER n DROP NOT NULL'), '55000', 'an indexed column keeps its form of NULL');
 $db->do(q{ALTER TABLE d ADD v varchar(5) DEFAULT 'a   '; CREATE INDEX ON d (v)});
 is(state_of($db, 'ALTER TABLE d ALTER v TYPE varchar(2)'), '0A000', 'a shorter type cannot cut an indexed default');
