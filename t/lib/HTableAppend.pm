@@ -1,6 +1,6 @@
 # HTableAppend - transactions that append unique numbers to lists, and a checker of their dependencies, after Elle.
 #
-#	$run = HTableAppend->new($t, $pg)	creates the tables on an HTableNode
+#	$run = HTableAppend->new($t, $pg)	begins backups on an HTableNode, and creates the tables
 #	$run->play($level, $each_moment)	runs the clients until $each_moment returns false, and returns the anomalies
 #	$run->outcomes						counts the outcomes so far: "committed", "unknown", or an SQLSTATE
 #
@@ -27,7 +27,8 @@ sub new
 {
 	my ($class, $t, $pg) = @_;
 	my $self = bless { pg => $pg, started => time }, $class;
-	$t->make_server($pg->db, 'hbase', move_layout => 'packed', mvcc => 'on');
+	$t->make_server($pg->db, 'hbase');
+	$pg->run(q{CALL htable_backup(ttl => '14 days')});
 	for my $table (@TABLES)
 	{
 		my ($unique, $storage) = $table eq 'own' ? qw(UNIQUE EXTERNAL) : ('', 'EXTENDED');

@@ -1,4 +1,4 @@
-# HTableOldSnapshot - compares a table that has the option mvcc with its twin in an old snapshot.
+# HTableOldSnapshot - compares a table that has mvcc with its twin in an old snapshot.
 #
 #	$old = HTableOldSnapshot->new($connect, $local, $foreign, \%seen)
 #								the two sessions write the twins, and lend their paths
@@ -28,7 +28,7 @@ sub _session_like
 {
 	my ($self, $writer) = @_;
 	my $db = $self->{connect}->();
-	$db->do("LOAD 'htable_fdw'; SET client_min_messages = error; SET jit = off");
+	$db->do('SET client_min_messages = error; SET jit = off');
 	$db->do('SELECT set_config($1, $2, false)', undef, $_, $writer->selectrow_array("SHOW $_"))
 		for qw(search_path timezone);
 	return $db;

@@ -1,7 +1,8 @@
 # HTableTwinRun - runs random statements on a declaration of HTableDeclarations, and compares them with its twin.
 #
 # The table is loaded, may then lose columns, and meets reads, writes, EXPLAIN and ALTER TABLE, before and after
-# ANALYZE.  Only the seed of rand() and the outcomes decide the statements.  A process has one pair of sessions.
+# ANALYZE.  With mvcc, its queries also run in an old snapshot.  Only the seed of rand() and the outcomes decide the
+# statements.  A process has one pair of sessions.
 package HTableTwinRun;
 
 use strict;
@@ -103,14 +104,27 @@ sub create_hbase_table
 	return;
 }
 
+# Returns whether the table keeps snapshots, by its option or by default.
+sub has_mvcc
+{
+	my ($d) = @_;
+	my $options = $d->{options};
+	my $expires = $options->{row_ttl} || grep { $_->{name} eq 'ttl' } @{ $d->{columns} };
+	return $options->{mvcc}
+		// ($d->{shape} eq 'row' && $options->{exclusive} && $options->{write_mode} eq 'transaction' && !$expires);
+}
+
 sub load
 {
 	my ($d) = @_;
 	my $is_bulk = $d->{shape} eq 'row' && !grep({ $_->{type} eq 'map' } @{ $d->{columns} }) && chance(0.1)
 		&& !$d->{options}{mvcc};
+	my $suspends_mvcc = $is_bulk && has_mvcc($d);
+	only_foreign("ALTER FOREIGN TABLE $d->{name} OPTIONS (mvcc 'off')") if $suspends_mvcc;
 	only_foreign("SET htable_fdw.write_mode = 'bulk'") if $is_bulk;
 	both(@$_) for load_statements($d);
 	only_foreign('RESET htable_fdw.write_mode') if $is_bulk;
+	only_foreign("ALTER FOREIGN TABLE $d->{name} OPTIONS (DROP mvcc)") if $suspends_mvcc;
 	$local->do('UPDATE t SET c0 = NULL WHERE at % 10 < 3') if $d->{has_surplus};
 	$seen{'bulk load'}++ if $is_bulk;
 	only_foreign("ALTER TABLE t DROP $_") for forget_columns($d, grep { $_->{is_undeclared} } @{ $d->{columns} });
@@ -309,7 +323,7 @@ sub try_declaration
 	my ($d, $steps, $measure) = @_;
 	($meter, @log) = ($measure);
 	create_tables($d);
-	$old->renew if $d->{options}{mvcc};
+	$old->renew if !$meter && has_mvcc($d);
 	both($_) for $d->{rows} && chance(0.25) ? column_sweep($d) : ();
 	my $analyzed_at = int rand $steps * 0.8;
 	for my $step (0 .. $steps - 1)

@@ -14,7 +14,7 @@ use HTableUtils qw(chance pick);
 use Test::More;
 
 my $t = HTableTest->begin('append_faults', bare => 1);
-my $pg = HTableNode->new('app', deadlock_timeout => '50ms', synchronous_commit => 'on');
+my $pg = HTableNode->new('app', deadlock_timeout => '50ms', synchronous_commit => 'on', backups => 'undecided');
 my $run = HTableAppend->new($t, $pg);
 my $count = $ENV{HTABLE_TEST_TRANSACTIONS} // 2000;
 my $committing = q{FROM pg_stat_activity WHERE state = 'active' AND query = 'COMMIT' LIMIT 1};

@@ -1,5 +1,5 @@
-# appends.pl - random transactions on tables with mvcc are serializable in SERIALIZABLE, and have snapshot isolation in
-# REPEATABLE READ.
+# appends.pl - random transactions on moved tables are serializable in SERIALIZABLE, and have snapshot isolation in
+# REPEATABLE READ.  The set-up is the default one, with backups.
 #
 #	HTABLE_TEST_TRANSACTIONS	the least number of committed transactions in each level (500)
 use strict;
@@ -36,7 +36,8 @@ subtest 'the checker tells the anomalies apart' => sub {
 };
 
 my $t = HTableTest->begin('appends', bare => 1);
-my $run = HTableAppend->new($t, HTableNode->new('app', deadlock_timeout => '50ms'));
+my $pg = HTableNode->new('app', deadlock_timeout => '50ms', backups => 'undecided');
+my $run = HTableAppend->new($t, $pg);
 
 sub anomalies_in
 {
@@ -55,4 +56,5 @@ is_deeply([ anomalies_in('SERIALIZABLE') ], [], 'SERIALIZABLE has no anomaly');
 my @found;
 for (1 .. 10) { @found = anomalies_in('REPEATABLE READ') if !@found }
 is_deeply(\@found, ['write skew'], 'REPEATABLE READ has write skew, and nothing else');
+is($pg->value('SELECT count(*) FROM htable_backups WHERE obstacle IS NULL'), 1, 'the backup has no gap');
 done_testing();

@@ -1,4 +1,4 @@
-# first_updater.pl - with the option mvcc, a statement that meets another transaction's change ends as on a local table.
+# first_updater.pl - on a moved table, a statement that meets another transaction's change ends as on a local one.
 #
 # Each change is crossed with each statement, on a local table and on a moved one.  In REPEATABLE READ the change has
 # committed after the snapshot, or commits while the statement waits.  In READ COMMITTED it commits meanwhile.
@@ -15,9 +15,7 @@ use Test::More;
 
 my $t = HTableTest->begin('first_updater');
 my ($db, $other, $admin) = map { $t->connect } 1 .. 3;
-$_->do("SET client_min_messages = error; LOAD 'htable_fdw'") for $db, $other, $admin;
-$admin->do(q{ALTER SERVER hbase OPTIONS (mvcc 'on', } . ($ENV{HTABLE_TEST_LAYOUT} ? 'SET' : 'ADD')
-	. q{ move_layout 'packed')});
+$_->do('SET client_min_messages = error') for $db, $other, $admin;
 for my $name (qw(twin item))
 {
 	$admin->do("CREATE TABLE $name (id int PRIMARY KEY, u int UNIQUE, n int, doc jsonb);"

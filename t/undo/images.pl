@@ -16,7 +16,7 @@ my $t = HTableTest->begin('images', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum_naptime => 1,
 	max_prepared_transactions => 1);
 my ($db, $old) = ($pg->db, $pg->session);
-$t->make_server($db, 'hbase', move_layout => 'packed', truncatable => 'on', mvcc => 'off');
+$t->make_server($db, 'hbase', truncatable => 'on');
 
 sub move
 {
@@ -29,13 +29,11 @@ sub move
 sub as_before
 {
 	my ($query, @statements) = @_;
-	$old->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1; SAVEPOINT s');
+	$old->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
 	$pg->run(@statements);
-	my $warned = messages_of($old, $query) =~ /^WARNING: .* newer than the transaction's snapshot/ ? 'warned: ' : '';
-	$old->do('ROLLBACK TO s');
 	my $result = outcome($old, $query);
 	$old->do('ROLLBACK');
-	return $warned . $result;
+	return $result;
 }
 
 # ---- the option ----
@@ -43,22 +41,46 @@ sub as_before
 my $sum = 'SELECT sum(n) FROM item';
 my $add = 'UPDATE item SET n = n + 1';
 my ($on, $off) = map {"ALTER SERVER hbase OPTIONS (SET mvcc '$_')"} qw(on off);
-my $notice = move('item', 'id int PRIMARY KEY, n int', 'SELECT g, 0 FROM generate_series(1, 10) g');
-my ($hint) = $notice =~ /(ALTER FOREIGN TABLE \S+ OPTIONS \(mvcc 'on'\))/;
-is(as_before($sum, $add), 10, 'without the option, a snapshot sees later changes');
-is(as_before($sum, $hint), 'warned: 10', "the move's hint turns it on, and an older snapshot is warned");
-is(as_before($sum, $add), 10, '... while a newer one is kept');
-$pg->run('ALTER FOREIGN TABLE item OPTIONS (DROP mvcc)', $on);
-is(as_before($sum, $add), 20, "so it is with the server's option");
-is(as_before($sum, $off, $add, $on), 'warned: 40', 'a time without the option gives a warning');
-is(as_before('SELECT 1 FROM item LIMIT 1',
-	map {"ALTER FOREIGN TABLE item OPTIONS ($_)"} q{row_ttl '1000'}, 'DROP row_ttl'),
-	'warned: 1', '... also if expiring rows were the reason');
+my $too_old = 'SQLSTATE 40001';
+unlike(move('item', 'id int PRIMARY KEY, n int', 'SELECT g, 0 FROM generate_series(1, 10) g'), qr/mvcc/,
+	'a move does not name the option');
+is(as_before($sum, $add), 0, '... since a snapshot is kept by default');
+$pg->run($off =~ s/SET //r);
+is(as_before($sum, $add), 20, "with the server's option off, a snapshot sees later changes");
+is(as_before($sum, q{ALTER FOREIGN TABLE item OPTIONS (mvcc 'on')}), $too_old,
+	"the table's option turns it on, and an older snapshot is refused");
+is(as_before($sum, $add), 20, '... while a newer one is kept');
+$pg->run('ALTER FOREIGN TABLE item OPTIONS (DROP mvcc)');
+is(as_before($sum, $on), $too_old, "so it is with the server's option");
+is(as_before($sum, $off, $add, $on), $too_old, 'a time without the option fails an older snapshot');
+is(as_before($sum, map {"ALTER FOREIGN TABLE item OPTIONS ($_)"} q{row_ttl '1000'}, 'DROP row_ttl'), $too_old,
+	'... also if expiring rows were the reason');
 is(as_before($sum, $add, q{SELECT htable_move_back('item')},
-	"SELECT htable_move('item', 'hbase', '@{[ $t->table('again') ]}')", $add), 'warned: 50',
-	'... and so does a new move');
-unlike(move('other', 'id int PRIMARY KEY, n int', 'VALUES (1, 1)'), qr/mvcc/,
-	'a move under the option does not name it');
+	"SELECT htable_move('item', 'hbase', '@{[ $t->table('again') ]}')", $add), $too_old, '... and so does a new move');
+is(outcome($old, "BEGIN ISOLATION LEVEL REPEATABLE READ; $sum"), 60, 'the repeated transaction succeeds');
+$old->do('ROLLBACK');
+$old->do('BEGIN; SELECT 1');
+move('other', 'id int PRIMARY KEY, n int', 'VALUES (1, 1)');
+is(outcome($old, 'TABLE other'), '1,1', 'READ COMMITTED reads a table that was moved since it began');
+$old->do('ROLLBACK');
+
+# Only a table without a write_mode of its own follows the server's.
+my ($through, $back) = map {"ALTER SERVER hbase OPTIONS ($_)"} q{write_mode 'through'}, 'DROP write_mode';
+is(as_before('TABLE other', $through, 'UPDATE other SET n = 2', $back), '1,1',
+	"a moved table keeps its snapshots whatever the server's write_mode is");
+$pg->run('ALTER FOREIGN TABLE other OPTIONS (DROP write_mode)');
+is(as_before('TABLE other', $through, 'UPDATE other SET n = 1', $back), $too_old,
+	'a time in mode "through" fails an older snapshot');
+for my $case ([ $through, 'TABLE other' ], [ $back, 'UPDATE other SET n = 1' ])
+{
+	my ($change, $use) = @$case;
+	$old->do("BEGIN; $use");
+	like($pg->refusal("SET LOCAL lock_timeout = 50; $change"), qr/^55P03/, "$change waits for $use");
+	is($pg->refusal(q{SET LOCAL lock_timeout = '20s'; ALTER SERVER hbase OPTIONS (SET truncatable 'on')}), 'no error',
+		'... and the change of another option does not');
+	$old->do('ROLLBACK');
+	$pg->run($change);
+}
 
 my $declare = sub {
 	my ($name, $options) = @_;
@@ -66,10 +88,10 @@ my $declare = sub {
 		. " OPTIONS (table_name '@{[ $t->table('again') ]}', encoding 'postgres', $options)";
 };
 $pg->run($declare->('cells', q{write_mode 'transaction'}));
-like($pg->refusal(q{ALTER FOREIGN TABLE cells OPTIONS (mvcc 'on')}), qr/^22023 .*not packed/s,
-	'a table that is not packed cannot have the option');
+like($pg->refusal(q{ALTER FOREIGN TABLE cells OPTIONS (mvcc 'on')}), qr/^22023 .*exclusive/s,
+	'a shared table cannot have the option');
 like($pg->refusal(q{ALTER FOREIGN TABLE other OPTIONS (ADD mvcc 'on', DROP exclusive)}), qr/^22023 .*exclusive/s,
-	'... nor a shared one');
+	'... nor become shared with it');
 
 for my $table (qw(item cells))
 {

@@ -21,7 +21,7 @@ my $t = HTableTest->begin('partial_images', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off');
 my ($db, @readers) = ($pg->db, map { $pg->session } 1 .. 3);
 my $snapshot = 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1';
-$t->make_server($db, 'hbase', move_layout => 'packed', mvcc => 'on');
+$t->make_server($db, 'hbase');
 
 sub create
 {
@@ -91,8 +91,7 @@ SERVER hbase OPTIONS (table_name '@{[ $t->table('declared') ]}', family 'd', key
 SQL
 	'INSERT INTO declared (id, n) VALUES (1, 1), (2, 2)',
 	q{ALTER FOREIGN TABLE declared OPTIONS (row_marker 'd:_'),}
-		. q{ ADD v int OPTIONS (column 'd:_', element '1', position '1')},
-	q{ALTER FOREIGN TABLE declared OPTIONS (mvcc 'on')});
+		. q{ ADD v int OPTIONS (column 'd:_', element '1', position '1')});
 $readers[0]->do("$snapshot FROM declared WHERE id = 2 FOR KEY SHARE");
 $pg->run(q{UPDATE declared SET a = 'x'}, 'UPDATE declared SET a = NULL', q{UPDATE declared SET b = 'x' WHERE id = 2});
 is(outcome($readers[0], 'SELECT id FROM declared WHERE a IS NULL AND n > 0'), '1; 2',

@@ -1,5 +1,5 @@
 # snapshot_failures.pl - with the option mvcc, no snapshot shows half of a COMMIT that stalls, fails or is cut short by
-# a crash.  A standby warns.
+# a crash.  A standby refuses REPEATABLE READ.
 #
 # The writer's server leads through a proxy.  Readers use other foreign tables, which do not.
 use strict;
@@ -19,7 +19,7 @@ my $t = HTableTest->begin('snapshot_failures', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off');
 my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi Mutate));
-$t->make_server($pg->db, $_, mvcc => 'on') for qw(gated direct);
+$t->make_server($pg->db, $_) for qw(gated direct);
 $t->htool(map { "create\t" . $t->table($_) . "\td" } qw(debit credit shared));
 for my $name (qw(debit credit shared))
 {
@@ -105,9 +105,14 @@ is(outcome($old, $both), '4,7', 'snapshots work after a restart');
 my $standby = $pg->standby;
 my $reader = $standby->session;
 is(messages_of($reader, $both), '', 'a standby reads in READ COMMITTED without a warning');
-my $warnings = join '', map { messages_of($reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; $both; COMMIT") } 1, 2;
-is(scalar(() = $warnings =~ /no effect on a standby/g), 1, '... and warns once of REPEATABLE READ');
-is(outcome($reader, 'SELECT images FROM htable_mvcc'), 0, '... and has the view');
+my $repeatable = 'BEGIN ISOLATION LEVEL REPEATABLE READ';
+is(state_of($reader, "$repeatable; $both"), '0A000', '... but refuses REPEATABLE READ');
+my ($setting) = $reader->errstr =~ /HINT: .*(htable_fdw\.\w+)/s;
+$reader->do('ROLLBACK');
+is(messages_of($reader, "$repeatable; TABLE shared_seen; COMMIT"), '', '... except for a table without mvcc');
+is(outcome($reader, "$repeatable; SET LOCAL $setting = on; $both"), '4,8', '... or with the setting of the hint');
+$reader->do('ROLLBACK');
+is(outcome($reader, 'SELECT images FROM htable_mvcc'), 0, 'it has the view');
 
 $standby->finish;
 $pg->finish;

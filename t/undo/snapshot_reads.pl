@@ -1,9 +1,9 @@
-# snapshot_reads.pl - with the option mvcc, each kind of plan shows its snapshot beside writers, VACUUM and splits.
+# snapshot_reads.pl - on exclusive tables, each kind of plan shows its snapshot beside writers, VACUUM and splits.
 #
 # Writers change each table and its local twin in one transaction.  Readers compare the two: within one statement in
 # READ COMMITTED, and in REPEATABLE READ after others have committed.  One table is salted, one has partitions, and one
-# has a parent.  Some columns have cells of their own.  Small responses and windows make unordered scans leave the order
-# of keys.
+# has a parent.  These are packed, though some columns have cells of their own.  Two more are in cells: one is moved,
+# and one is declared without a row marker.  Small responses and windows make unordered scans leave the order of keys.
 use strict;
 use warnings;
 
@@ -21,18 +21,23 @@ my $rounds = how_many('HTABLE_TEST_ROUNDS', 3, 40);
 note 'HTABLE_TEST_SEED=', srand($ENV{HTABLE_TEST_SEED} // 1);
 my $t = HTableTest->begin('snapshot_reads');
 my $db = $t->connect;
-my @tables = qw(plain salted parted parent);
+my @tables = qw(plain salted parted parent cells unmarked);
 my $columns = 'g int, id int, tag int, n bigint, note text COLLATE "C", rare bigint, PRIMARY KEY (g, id)';
 my $rows = 'SELECT g, id, (g * id) % 500, id % 7, repeat(md5(id::text), 4), CASE WHEN id % 50 = 1 THEN id END'
 	. ' FROM generate_series(1, ' . GROUPS . ') g, generate_series(1, ' . IDS . ', 2) id';
 
-sub move { my ($name) = @_; return $db->do("SELECT htable_move('$name', 'hbase', '@{[ $t->table($name) ]}')") }
+sub move
+{
+	my ($name) = @_;
+	my $layout = $name eq 'cells' ? 'cells' : 'packed';
+	return $db->do("ALTER SERVER hbase OPTIONS (SET move_layout '$layout');"
+		. " SELECT htable_move('$name', 'hbase', '@{[ $t->table($name) ]}')");
+}
 
 $db->do('SET client_min_messages = error');
-$db->do(q{ALTER SERVER hbase OPTIONS (fetch_bytes '4kB', scan_window '40kB', }
-	. ($ENV{HTABLE_TEST_MVCC} ? 'SET' : 'ADD') . q{ mvcc 'on', }
-	. ($ENV{HTABLE_TEST_LAYOUT} ? 'SET' : 'ADD') . q{ move_layout 'packed')});
-$db->do("CREATE TABLE $_ ($columns)") for qw(plain parent), map {"${_}_twin"} @tables;
+$db->do(q{ALTER SERVER hbase OPTIONS (fetch_bytes '4kB', scan_window '40kB')});
+$db->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells')}) if !$ENV{HTABLE_TEST_LAYOUT};
+$db->do("CREATE TABLE $_ ($columns)") for qw(plain parent cells), map {"${_}_twin"} @tables;
 $db->do("CREATE TABLE parted ($columns) PARTITION BY RANGE (g)");
 $db->do("CREATE TABLE parted$_ PARTITION OF parted FOR VALUES FROM ($_) TO ($_ + 5)") for 0, 5, 10;
 $db->do("SELECT htable_create_table('hbase', '@{[ $t->table('salted') ]}', '[\"d\"]', '{\\\\x01,\\\\x03}')");
@@ -42,12 +47,17 @@ CREATE FOREIGN TABLE salted (g int NOT NULL, id int NOT NULL,
 	n bigint OPTIONS (column 'd:_', element '2', position '5'),
 	note text OPTIONS (column 'd:_', element '3') COLLATE "C", rare bigint)
 SERVER hbase OPTIONS (table_name '@{[ $t->table('salted') ]}', family 'd', key 'g, id', encoding 'postgres',
-	row_marker 'd:_', salt_buckets '4', exclusive 'on', write_mode 'transaction')
+	row_marker 'd:_', salt_buckets '4', exclusive 'on');
+SELECT htable_create_table('hbase', '@{[ $t->table('unmarked') ]}', '["d", "e"]');
+CREATE FOREIGN TABLE unmarked (g int NOT NULL, id int NOT NULL, tag int, n bigint,
+	note text OPTIONS (column 'e:note') COLLATE "C", rare bigint)
+SERVER hbase OPTIONS (table_name '@{[ $t->table('unmarked') ]}', family 'd', key 'g, id', encoding 'postgres',
+	exclusive 'on')
 SQL
-$db->do("INSERT INTO $_ $rows; CREATE INDEX ON $_ (tag); ANALYZE $_") for qw(plain parent salted);
-$db->do("INSERT INTO $_ $rows; ANALYZE $_") for 'parted', map {"${_}_twin"} @tables;
+$db->do("INSERT INTO $_ $rows; CREATE INDEX ON $_ (tag); ANALYZE $_") for qw(plain parent salted cells);
+$db->do("INSERT INTO $_ $rows; ANALYZE $_") for qw(parted unmarked), map {"${_}_twin"} @tables;
 $db->do("ALTER TABLE $_ ALTER note SET STORAGE EXTERNAL") for qw(plain parted0);
-move($_) for qw(plain parent parted0 parted5);
+move($_) for qw(plain parent parted0 parted5 cells);
 $db->do("SELECT htable_split('hbase', '@{[ $t->table('plain') ]}', '\\x80000006'::bytea)");
 $db->do(q{SELECT htable_add_parent('parent')});
 
@@ -91,7 +101,7 @@ sub disturb
 	$writer->do('VACUUM htable_undo; ');
 	state_of($writer, "SELECT htable_$_") for !chance(0.3) ? () : map {
 		("compact('hbase', '$_', true)", "split('hbase', '$_', '$key'::bytea)")
-	} $t->table(pick(qw(plain parent)));
+	} $t->table(pick(qw(plain parent cells unmarked)));
 	return $writer->do('SELECT pg_sleep(0.2)') && ();
 }
 
@@ -157,9 +167,9 @@ sub commits { return scalar(() = $workers->logged('committed')) }
 
 sub compare_all
 {
-	my ($isolation) = @_;
+	my ($isolation, @compared) = @_;
 	@wrong = ();
-	for my $table (@tables)
+	for my $table (@compared)
 	{
 		my $before = commits();
 		$db->do("BEGIN ISOLATION LEVEL $isolation; SELECT 1");
@@ -172,7 +182,7 @@ sub compare_all
 
 for my $round (1 .. $rounds)
 {
-	is(compare_all($_), '', "round $round: all queries equal the twin in $_")
+	is(compare_all($_, @tables), '', "round $round: all queries equal the twin in $_")
 		for $round % 3 ? 'REPEATABLE READ' : 'READ COMMITTED';
 }
 
@@ -194,8 +204,8 @@ for my $table (@tables)
 	$db->do('COMMIT');
 }
 
-$db->do(q{BEGIN; ALTER SERVER hbase OPTIONS (SET mvcc 'off'); COMMIT});
-isnt(compare_all('REPEATABLE READ'), '', 'without the option, queries differ');
+$db->do(sprintf q{ALTER SERVER hbase OPTIONS (%s mvcc 'off')}, $ENV{HTABLE_TEST_MVCC} ? 'SET' : 'ADD');
+isnt(compare_all('REPEATABLE READ', 'plain'), '', 'without the option, queries differ');
 is($workers->stop(@pids), 0, 'the writers have run to the end');
 is(join("\n", $workers->logged('failed')), '', '... without an error');
 ok($seen{$_}, "plans have shown: $_")

@@ -15,12 +15,11 @@ use DBD::Pg qw(:async);
 use List::Util qw(first pairs);
 use Test::More;
 
-my $t = HTableTest->begin('write_skew', bare => 1);
+my $t = HTableTest->begin('write_skew');
 my $admin = $t->connect;
-$admin->do('CREATE EXTENSION htable_fdw; SET client_min_messages = error');
-$t->make_server($admin, 'hbase', move_layout => 'packed', mvcc => 'on', truncatable => 'on');
+$admin->do(q{SET client_min_messages = error; ALTER SERVER hbase OPTIONS (truncatable 'on')});
 my ($reader, $writer) = map { $t->connect } 1 .. 2;
-$_->do("LOAD 'htable_fdw'; SET client_min_messages = error; SET lock_timeout = '20s'") for $reader, $writer;
+$_->do("SET client_min_messages = error; SET lock_timeout = '20s'") for $reader, $writer;
 my $begin = 'BEGIN ISOLATION LEVEL SERIALIZABLE';
 
 sub move { return $admin->do("SELECT htable_move('$_[0]', 'hbase', '@{[ $t->table($_[1] // $_[0]) ]}')") }
@@ -290,7 +289,7 @@ subtest 'a write to a table without mvcc is refused, unless its options accept t
 	my $db = $t->connect;
 	my $name = $t->table('direct');
 	$t->htool("create\t$name\td");
-	$t->make_server($db, 'plain', mvcc => 'on');
+	$t->make_server($db, 'plain');
 	$db->do("CREATE FOREIGN TABLE direct (id text OPTIONS (column ':key'), n text) SERVER plain"
 		. " OPTIONS (table_name '$name', family 'd')");
 	my $state = sub {
@@ -305,7 +304,7 @@ subtest 'a write to a table without mvcc is refused, unless its options accept t
 		q{UPDATE direct SET n = 'c'}, 'DELETE FROM direct';
 	is($state->($begin, $_), '', "allowed: $_") for 'TABLE direct', "EXPLAIN $insert",
 		q{UPDATE parent SET n = 'c' WHERE id = 'local'},
-		"ALTER SERVER plain OPTIONS (SET mvcc 'off'); $insert",
+		"ALTER SERVER plain OPTIONS (mvcc 'off'); $insert",
 		"ALTER FOREIGN TABLE direct OPTIONS (mvcc 'off'); $insert",
 		'SET LOCAL htable_fdw.write_mode = through; DELETE FROM direct',
 		"CREATE TABLE loaded (id int PRIMARY KEY); INSERT INTO loaded VALUES (1);"
@@ -315,7 +314,7 @@ subtest 'a write to a table without mvcc is refused, unless its options accept t
 
 subtest 'a COMMIT that is still sending its rows counts as committed' => sub {
 	my $gate = HTableGate->for_sandbox;
-	$t->make_server($admin, 'gated', hosts => $gate->hosts, move_layout => 'packed', mvcc => 'off');
+	$t->make_server($admin, 'gated', hosts => $gate->hosts, mvcc => 'off');
 	$admin->do('CREATE TABLE control AS SELECT 1 AS day; CREATE TABLE receipt (day int);'
 		. ' CREATE TABLE audit (id int PRIMARY KEY, note text)');
 	$gate->watch(qw(Multi Mutate));
@@ -333,6 +332,7 @@ subtest 'a COMMIT that is still sending its rows counts as committed' => sub {
 };
 
 subtest 'ALTER SERVER turns mvcc off and on beside writers that use the tables in any order' => sub {
+	$admin->do(q{ALTER SERVER hbase OPTIONS (mvcc 'on')});
 	for my $value (qw(off on))
 	{
 		for my $order ([qw(t p)], [qw(p t)], $value eq 'on' ? [qw(second t)] : ())
