@@ -15,10 +15,9 @@ my $t = HTableTest->begin('computed_indexes');
 my ($db, $local) = map { $t->connect } 1, 2;
 my $role = 'tap_computed_indexes';
 my $tables = 0;
-$_->do(q{SET client_min_messages = error; LOAD 'htable_fdw'; SET client_encoding = UTF8}) for $db, $local;
+$_->do(q{SET client_min_messages = error; SET client_encoding = UTF8}) for $db, $local;
 $db->do(<<"SQL");
 DROP ROLE IF EXISTS $role; CREATE ROLE $role; CREATE SCHEMA twin;
-ALTER SERVER hbase OPTIONS (move_layout 'packed', mvcc 'on');
 CREATE TYPE phase AS ENUM ('todo', 'doing', 'done', 'unused');
 CREATE DOMAIN address AS varchar(40) CHECK (VALUE <> '');
 CREATE DOMAIN stage AS phase;
@@ -351,7 +350,7 @@ SQL
 };
 
 subtest 'rows that another program has written' => sub {
-	$db->do(q{ALTER SERVER hbase OPTIONS (DROP move_layout, DROP mvcc)});
+	$db->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells')}) if !$ENV{HTABLE_TEST_LAYOUT};
 	my $name = begin_with('code text', 'CREATE UNIQUE INDEX ON t ((code::int))', insert(q{1, '1'}), insert(q{2, '2'}),
 		insert(q{3, '3'}));
 	as_local(insert(q{4, 'x'}), insert(q{4, '01'}));

@@ -17,7 +17,7 @@ my $statements = how_many('HTABLE_TEST_ROUNDS', 600, 10_000);
 note 'HTABLE_TEST_SEED=', srand($ENV{HTABLE_TEST_SEED} // 1);
 my $t = HTableTest->begin('computed_races', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off', deadlock_timeout => '20ms');
-$t->make_server($pg->db, 'hbase', move_layout => 'packed', mvcc => 'on');
+$t->make_server($pg->db, 'hbase');
 
 sub create
 {

@@ -17,7 +17,7 @@ my %hbase = map { $_ => $t->table($_) } qw(member successor);
 my ($owner, $stranger) = map {"tap_index_guards_$_"} qw(owner stranger);
 my $restoring = q{SET LOCAL check_function_bodies = off; SELECT set_config('search_path', '', true)};
 
-$_->do(q{SET client_min_messages = warning; LOAD 'htable_fdw'}) for $db, $other;
+$_->do(q{SET client_min_messages = warning}) for $db, $other;
 $t->make_server($db, 'second', HTableTest::other_address());
 $db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; GRANT USAGE ON FOREIGN SERVER hbase TO $_;"
 	. " CREATE USER MAPPING FOR $_ SERVER hbase") for $owner, $stranger;

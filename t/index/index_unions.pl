@@ -16,7 +16,7 @@ use Test::More;
 my $t = HTableTest->begin('index_unions');
 my ($db, $writer) = map { $t->connect } 1, 2;
 my $name = $t->table('t');
-$_->do(q{LOAD 'htable_fdw'; SET client_min_messages = error}) for $db, $writer;
+$_->do(q{SET client_min_messages = error}) for $db, $writer;
 $db->do(<<"SQL");
 CREATE TABLE twin (id int PRIMARY KEY, a int, b int, tenant int, x int);
 INSERT INTO twin SELECT g, g, nullif(g % 5000, 7), g % 10, g FROM generate_series(1, 10000) g;

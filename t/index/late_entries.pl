@@ -15,7 +15,7 @@ my $db = $t->connect;
 $db->do('SET client_min_messages = warning');
 my $gate = HTableGate->for_sandbox;
 $gate->watch(qw(Multi Mutate));
-$db->do(q{LOAD 'htable_fdw'; ALTER SERVER hbase OPTIONS (write_mode 'transaction', hosts '} . $gate->hosts . "')");
+$db->do(q{ALTER SERVER hbase OPTIONS (write_mode 'transaction', hosts '} . $gate->hosts . "')");
 
 # Runs a statement through the proxy, and returns its warnings.
 sub run

@@ -17,7 +17,7 @@ my ($db, $other) = map { $t->connect } 1, 2;
 my ($name, $small) = map { $t->table($_) } qw(t small);
 my $copy_name = 'tap_own_indexes_copy';
 $t->htool("create\t$small\tc");
-$_->do(q{SET client_min_messages = warning; LOAD 'htable_fdw'}) for $db, $other;
+$_->do(q{SET client_min_messages = warning}) for $db, $other;
 
 sub table_of { return value($db, "SELECT table_name FROM htable_indexes WHERE index_name = '$_[0]'") }
 sub entries { my ($index) = @_; return join ' ', map { (split /\t/)[0] } $t->htool("dump\t" . table_of($index)) }
@@ -41,7 +41,7 @@ sub restore_copy
 	$t->{guard}->do("DROP DATABASE IF EXISTS $copy_name WITH (FORCE)");
 	$t->{guard}->do("CREATE DATABASE $copy_name TEMPLATE template0");
 	my $copy = $t->connect(database => $copy_name);
-	$copy->do('CREATE EXTENSION htable_fdw');
+	HTableTest::create_extension($copy);
 	$t->make_server($copy, 'hbase');
 	$copy->do("$dump; RESET search_path");
 	return $copy;
@@ -104,11 +104,7 @@ for (   q{ALTER TABLE small OPTIONS (DROP exclusive)}, q{ALTER TABLE small OPTIO
 	is(state_of($db, $_) . ($db->errstr =~ /DETAIL.*HINT/s ? '' : ' without a remedy'), '0A000', "refused: $_");
 }
 is(state_of($db, q{INSERT INTO small VALUES ('x', 1, repeat('x', 9000))}), '54000', 'an entry has a maximum size');
-my $unloaded = $t->connect;
-my $is_preloaded = value($unloaded, q{SELECT count(*) FROM pg_settings WHERE name ~ '^htable_fdw'});
-is(state_of($unloaded, 'DROP INDEX IF EXISTS ab') . ' ' . state_of($unloaded, 'DROP INDEX ab'),
-	$is_preloaded ? ' 42704' : '0A000 ', 'a session without the library does not skip an index');
-$unloaded->disconnect;
+$db->do('DROP INDEX ab');
 $db->do('BEGIN; CREATE INDEX ON small (a); ROLLBACK');
 is(outcome($db, 'SELECT state FROM htable_indexes'), 'unused', 'the view shows what ROLLBACK leaves');
 $db->do('DROP FOREIGN TABLE small');

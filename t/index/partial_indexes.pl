@@ -15,7 +15,6 @@ my $t = HTableTest->begin('partial_indexes');
 my $db = $t->connect;
 my $name = $t->table('job');
 $db->do(<<'SQL');
-LOAD 'htable_fdw';
 CREATE TYPE phase AS ENUM ('todo', 'doing', 'done');
 CREATE TABLE twin (id int PRIMARY KEY, at int NOT NULL, sent date, phase phase, state varchar(9), is_open bool,
 	is_done bool, error text, doc jsonb);
@@ -53,7 +52,6 @@ $db->do(q{SET client_min_messages = error; SELECT htable_move_back('job')});
 is(value($db, $definition), $original, 'htable_move_back restores the definition');
 $t->htool("drop\t$name");
 $db->do("DROP INDEX moved; SELECT htable_move('job', 'hbase', '$name'); RESET client_min_messages");
-$db->do(q{ALTER FOREIGN TABLE job OPTIONS (exclusive 'on')});
 
 for ([ q{phase = 'todo'}, '"phase"' ], [ q{'new' = state}, '"state"' ], [ q{phase IN ('todo', 'doing')}, '"phase"' ],
 	[ q{state IN ('new', 'old')}, '"state"' ], [ 'is_open', '"is_open"' ], [ 'NOT is_done', '"is_done"' ],

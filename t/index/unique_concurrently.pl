@@ -15,12 +15,12 @@ use Test::More;
 my $t = HTableTest->begin('unique_concurrently');
 my ($db, $builder, $writer) = map { $t->connect } 1 .. 3;
 my $name = $t->table('t');
-$_->do(q{SET client_min_messages = error; LOAD 'htable_fdw'}) for $db, $builder, $writer;
+$_->do(q{SET client_min_messages = error}) for $db, $builder, $writer;
 
 # Small responses make a scan last for many of the writer's transactions.
 $db->do(<<"SQL");
 CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT g, g FROM generate_series(1, 3000) g;
-SELECT htable_move('t', 'hbase', '$name'); ALTER FOREIGN TABLE t OPTIONS (exclusive 'true');
+SELECT htable_move('t', 'hbase', '$name');
 ALTER SERVER hbase OPTIONS (fetch_bytes '4kB')
 SQL
 my $create = 'CREATE UNIQUE INDEX CONCURRENTLY u ON t (v)';

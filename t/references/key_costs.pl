@@ -32,7 +32,6 @@ for my $table (@tables)
 	$db->do("CREATE TABLE $table (k int PRIMARY KEY, v text, w text, n bigint, feed int, body text);"
 		. " INSERT INTO $table SELECT g, 'v', 'w', 1, 1, repeat(md5(g::text), 125) $all; ANALYZE $table;"
 		. " SELECT htable_move('$table', '$table', '" . $t->table("$table$$") . q{')});
-	$db->do("ALTER FOREIGN TABLE $table OPTIONS (exclusive 'true')") if $table ne 'packed';
 }
 $db->do('ALTER TABLE referring ADD FOREIGN KEY (feed) REFERENCES feed;'
 	. ' CREATE TABLE link (k int REFERENCES referenced ON DELETE CASCADE ON UPDATE CASCADE)');

@@ -118,11 +118,6 @@ $db->do("SELECT htable_create_table('hbase', '$log', '[\"d\"]'); CREATE FOREIGN 
 is(tried($_) . ' ' . outcome($db, 'TABLE log'), '0A000 1,1', 'a refused TRUNCATE empties nothing')
 	for 'TRUNCATE log, feed',
 	'CREATE TABLE x (id int PRIMARY KEY); ALTER TABLE entry ADD x int REFERENCES x; TRUNCATE log, x';
-$db->do("$function 'BEGIN TRUNCATE pin; RETURN NULL; END';"
-	. ' CREATE TRIGGER t BEFORE TRUNCATE ON feed EXECUTE FUNCTION f()');
-is(tried('TRUNCATE feed, log', $t->connect) . ' ' . outcome($db, 'TABLE log'), '0A000 1,1',
-	'... even if it loads the library, and a trigger runs another');
-$db->do('DROP FUNCTION f CASCADE');
 is(tried("$function 'BEGIN TRUNCATE log; RETURN NULL; END'; CREATE TRIGGER t AFTER TRUNCATE ON pin"
 	. ' EXECUTE FUNCTION f(); TRUNCATE pin, feed') . ' ' . outcome($db, 'TABLE log'), '0A000 1,1',
 	'... nor does its trigger');
@@ -131,8 +126,6 @@ is(tried('CREATE TABLE x (id int PRIMARY KEY); TRUNCATE x; ALTER TABLE entry ADD
 is(tried('ALTER TABLE file ADD FOREIGN KEY (entry) REFERENCES log'), 42809, 'a shared table has no keys');
 is(tried('CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)', $t->connect), '0A000',
 	'another owner is refused');
-is(tried("SET ROLE $owner; $_", $t->connect), 23503, "without preloading: $_")
-	for $orphan, 'CREATE TABLE x (e int REFERENCES entry); INSERT INTO x VALUES (999)';
 
 # The table "late" is named like its HBase table, and has no option table_name.
 my $late = $t->table("late$$");

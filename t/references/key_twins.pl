@@ -1,8 +1,8 @@
 # key_twins.pl - random foreign keys between local and moved tables give the rows and errors of PostgreSQL's own.
 #
 # Each of HTABLE_TEST_ROUNDS rounds moves a table or changes its parent, draws new keys, and runs transactions with
-# DML, savepoints and DDL.  Every third round runs without batches.  With HTABLE_TEST_LAYOUT=packed and
-# HTABLE_TEST_MVCC=on, statements also run in the snapshot from the start of their round.
+# DML, savepoints and DDL.  Every third round runs without batches.  The moves take turns in the two layouts.
+# With HTABLE_TEST_MVCC=on, statements also run in the snapshot from the start of their round.
 use strict;
 use warnings;
 
@@ -19,6 +19,7 @@ srand($ENV{HTABLE_TEST_SEED} // 1);
 my $t = HTableTest->begin('key_twins');
 my ($db, $twin) = map { $t->connect } 1, 2;
 $db->do('CREATE SCHEMA app; SET search_path = app, public');
+$db->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells')}) if !$ENV{HTABLE_TEST_LAYOUT};
 $twin->do('CREATE SCHEMA twin; SET search_path = twin');
 my @tables = map {"t$_"} 0 .. 3;
 my (%is_moved, %has_parent, %seen, @log, $moves);
@@ -116,6 +117,7 @@ sub toggle
 		: !$is_moved{$table} ? "move('$table', 'hbase', '" . $t->table($$ . '_' . ++$moves) . q{')}
 		: chance(0.6) ? "add_parent('$table')" : "move_back('$table')";
 	($has_parent{$table}, $is_moved{$table}) = (scalar($call =~ /add/), scalar($call !~ /back/));
+	$db->do("ALTER SERVER hbase OPTIONS (SET move_layout '@{[ $moves % 2 ? 'packed' : 'cells' ]}')");
 	return $db->do("SELECT htable_$call");
 }
 
