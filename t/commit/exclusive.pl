@@ -10,7 +10,8 @@ use DBD::Pg qw(:async);
 use HTableBulk;
 use HTableGate;
 use HTableLiar;
-use HTableTest qw(create_extension explain_text explain_values how_many messages_of put release_is_before sqlstate_of wait_for);
+use HTableTest qw(create_extension explain_text explain_values how_many messages_of put release_is_before
+	sqlstate_of wait_for);
 use HTableUtils qw(outcome);
 use Test::More;
 
@@ -73,6 +74,13 @@ sub run
 		return $before_write && $calls =~ /^r*[wc]$/ ? $before_write->() : undef;
 	});
 	return wantarray ? ($state, $calls) : $state;
+}
+
+sub set_mvcc
+{
+	my ($value) = @_;
+	my $change = $value ? "ADD mvcc '$value'" : 'DROP mvcc';
+	return $watcher->do(join ';', map {"ALTER SERVER $_ OPTIONS ($change)"} qw(hbase gated spelled));
 }
 
 sub start { my ($session, $sql) = @_; return $session->do(sql($sql), { pg_async => PG_ASYNC }) }
@@ -144,7 +152,11 @@ for my $kind (qw(plain atomic))
 	{
 		my ($sql, $wanted) = @$_;
 		begin_case();
-		like(join(' ', run($sql), rows()), qr/^ r[wc] \Q$wanted\E$/, "$kind table: two RPCs do for $sql");
+		like(join(' ', run($sql), rows()), qr/^ rr?[wc] \Q$wanted\E$/, "$kind table: three RPCs do for $sql");
+		set_mvcc('off');
+		begin_case();
+		like(join(' ', run($sql), rows()), qr/^ r[wc] \Q$wanted\E$/, '... and two without mvcc');
+		set_mvcc();
 	}
 
 	# ---- lost requests and responses ----
@@ -169,6 +181,8 @@ for my $kind (qw(plain atomic))
 
 # ---- a single row that another writer has changed since it was read ----
 
+# The option mvcc would refuse the writers in modes through and bulk.
+set_mvcc('off');
 for my $writer (release_is_before('2.3') ? () : qw(through spelled))
 {
 	for my $lost ('', qw(request answer))
@@ -238,6 +252,8 @@ start($_->[0], "DO \$\$BEGIN FOR i IN 1 .. 100 LOOP INSERT INTO $_->[1] VALUES (
 is(result($db) . result($other), '', 'COMMITs with opposite table locks cause no deadlock');
 
 # ---- other programs write, although the table is declared exclusive ----
+
+set_mvcc();
 
 sub outside { my ($row, $n, $time) = @_; return $t->htool(put($table, sql($row), 'cf', 'n', pack('q>', $n), $time)) }
 

@@ -79,7 +79,10 @@ my $sell = 'UPDATE book SET sold = sold + 1 WHERE id = #';
 for my $layout (qw(cells packed))
 {
 	$db->do("SET search_path = $layout, public");
-	is(waits('', $_), 2, "$layout: two waits for $_") for $sell,
+
+	# In cells, COMMIT reads the row again for its old version.
+	my $usual = $layout eq 'packed' ? 2 : 3;
+	is(waits('', $_), $usual, "$layout: $usual waits for $_") for $sell,
 		q{UPDATE book SET year = #, sold = sold + 1, title = 'saved' WHERE id = #},
 		q{INSERT INTO book VALUES (#) ON CONFLICT (id) DO UPDATE SET sold = book.sold + 1};
 	is(with_switch_off('unchanged_entries', '', 'UPDATE book SET year = year WHERE id = #'), 3,

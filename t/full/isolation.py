@@ -1,8 +1,9 @@
 """isolation.py - PostgreSQL's isolation specs give their expected output on foreign tables, except as listed.
 
-The specs on upserts, MERGE, row locks and EvalPlanQual run under isolationtester, with foreign
-tables in mode "transaction".  Those on SERIALIZABLE run on moved tables with the option "mvcc",
-where a transaction may fail at its COMMIT instead of at a statement.
+The database has the default set-up: backups, and a server without other options than "quorum".
+The specs on upserts, MERGE, row locks and EvalPlanQual run under isolationtester, on exclusive
+tables and on shared ones.  Those on SERIALIZABLE run on moved tables, where a transaction may fail
+at its COMMIT instead of at a statement.
 isolation_specs/differences.txt explains each permutation that differs otherwise.
 The test fails on a difference that is not listed, and on a listed one that does not
 occur.  It needs a sandbox, PG_ABS_SRCDIR (the directory src/test/isolation of PostgreSQL's source)
@@ -25,6 +26,9 @@ DATABASE = "tap_isolation"
 HBASE_PREFIX = "tap_isolation_"
 HBASE_TABLES = 4  # HBase tables that foreign tables use in turn, each with its own key_prefix.
 
+# The options of each kind of declared table.  SERIALIZABLE writes a shared one only with this consent.
+KINDS = {"exclusive": "exclusive 'true'", "shared": "mvcc 'off'"}
+
 # isolationtester cancels a step that has waited this many seconds, which no step should.
 STEP_SECONDS = 60
 
@@ -40,8 +44,8 @@ source = Path(os.environ.get("PG_ABS_SRCDIR", "."))
 Differences = dict[str, dict[str, list[str]]]
 
 
-def read_list(major: int) -> Differences:
-    """Returns the entries of differences.txt that apply to this major version of PostgreSQL."""
+def read_list(major: int, kind: str) -> Differences:
+    """Returns the entries of differences.txt that apply to this major version of PostgreSQL and kind of table."""
     listed: Differences = {}
     lines: list[str] = []
     after_heading = False
@@ -52,13 +56,15 @@ def read_list(major: int) -> Differences:
             lines.append(line.strip())
             after_heading = False
             continue
-        heading = re.fullmatch(r"([\w-]+): ([\w ]+?|\*)(?: \[(\d+)\])?", line)
+        heading = re.fullmatch(r"([\w-]+): ([\w ]+?|\*)(?: \[(\d+)\])?(?: \[(exclusive|shared)\])?", line)
         if heading is None:
             raise SystemExit(f"differences.txt has a malformed line: {line}")
-        spec, permutation, only_in = heading.groups()
+        spec, permutation, only_in, only_on = heading.groups()
         if not after_heading:
             lines = []
         after_heading = True
+        if only_on not in (None, kind):
+            continue
         if only_in is None or int(only_in) == major:
             listed.setdefault(spec, {})[permutation] = lines
         elif major not in LISTED_MAJORS:
@@ -71,7 +77,7 @@ def make_database(admin: Session) -> Session:
     admin.ask(f"DROP DATABASE IF EXISTS {DATABASE} WITH (FORCE)")
     admin.ask(f"CREATE DATABASE {DATABASE} TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'")
     settings = {
-        "session_preload_libraries": "htable_fdw", "lc_messages": "C", "datestyle": "Postgres, MDY",
+        "lc_messages": "C", "datestyle": "Postgres, MDY",
         "timezone": "America/Los_Angeles", "reg.hbase": HBASE_PREFIX, "reg.pool": str(HBASE_TABLES),
         "reg.run": f"{time.time():.3f}",
         "enable_async_append": "off",  # Rows of several tables are then locked in a fixed order.
@@ -82,14 +88,13 @@ def make_database(admin: Session) -> Session:
     session = Session(DATABASE)
     session.ask(
         f"""CREATE SCHEMA htable; CREATE EXTENSION htable_fdw SCHEMA htable;
-            CREATE SERVER reg_hbase FOREIGN DATA WRAPPER htable_fdw
-                OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', mvcc 'off');
-            CREATE USER MAPPING FOR PUBLIC SERVER reg_hbase;
-            CREATE SERVER moved_hbase FOREIGN DATA WRAPPER htable_fdw
-                OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}', move_layout 'packed', mvcc 'on');
-            CREATE USER MAPPING FOR PUBLIC SERVER moved_hbase"""
+            CREATE SERVER reg_hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '{os.environ["HTABLE_QUORUM"]}');
+            CREATE USER MAPPING FOR PUBLIC SERVER reg_hbase"""
     )
-    session.ask((HERE / "regress" / "sides.sql").read_text(encoding="utf-8").replace("{side}", "f"))
+    session.ask("CALL htable.htable_backup(ttl => '14 days')")
+    sides = (HERE / "regress" / "sides.sql").read_text(encoding="utf-8").replace("{side}", "f")
+    assert "key_prefix %L)'" in sides
+    session.ask(sides.replace("key_prefix %L)'", "key_prefix %L, ' || current_setting('reg.options') || ')'"))
     drop_hbase_tables(session)
     for number in range(HBASE_TABLES):
         session.ask(f"""SELECT htable.htable_create_table('reg_hbase', '{HBASE_PREFIX}{number}', '"f"')""")
@@ -101,6 +106,15 @@ def drop_hbase_tables(session: Session) -> None:
     session.ask(
         f"""SELECT htable.htable_drop_table('reg_hbase', table_name, disable => true)
             FROM htable.htable_list_tables('reg_hbase', 'default') WHERE starts_with(table_name, '{HBASE_PREFIX}')"""
+    )
+
+
+def end_backups(session: Session) -> None:
+    """Ends the backups, and drops their snapshots."""
+    session.ask(
+        """SELECT htable.htable_drop_snapshot('reg_hbase', name)
+           FROM (SELECT DISTINCT unnest(snapshots) FROM htable.htable_backups) AS s (name);
+           SELECT htable.htable_backup_end()"""
     )
 
 
@@ -149,22 +163,25 @@ def check_spec(session: Session, name: str, listed: dict[str, list[str]]) -> tup
 def main() -> int:
     """Runs the specs, and returns how many failed."""
     admin = Session("postgres")
-    listed = read_list(admin.connection.server_version // 10000)
+    listed = {kind: read_list(admin.connection.server_version // 10000, kind) for kind in KINDS}
     present = {path.stem for pattern in specs.PATTERNS + moved.NAMES
                for path in (source / "specs").glob(f"{pattern}.spec")}
-    names = sys.argv[1:] or sorted((present - specs.LEFT_OUT.keys()) | listed.keys())
+    names = sys.argv[1:] or sorted((present - specs.LEFT_OUT.keys()).union(*listed.values()))
     if not names:
         raise SystemExit(f"{source} has no isolation specs")
     session = make_database(admin)
     failed = 0
-    for number, name in enumerate(names, 1):
-        summary, wrong = check_spec(session, name, listed.get(name, {}))
+    runs = [(kind, name) for kind in KINDS for name in names if kind == "exclusive" or name not in moved.NAMES]
+    for number, (kind, name) in enumerate(runs, 1):
+        admin.ask(f"ALTER DATABASE {DATABASE} SET reg.options = $${KINDS[kind]}$$")
+        summary, wrong = check_spec(session, name, listed[kind].get(name, {}))
         failed += bool(wrong)
-        print(f"{'not ok' if wrong else 'ok'} {number} - {name}: {summary}", *wrong, sep="\n# ", flush=True)
+        print(f"{'not ok' if wrong else 'ok'} {number} - {name}, {kind}: {summary}", *wrong, sep="\n# ", flush=True)
+    end_backups(session)
     drop_hbase_tables(session)
     session.close()
     admin.ask(f"DROP DATABASE {DATABASE} WITH (FORCE)")
-    print(f"1..{len(names)}")
+    print(f"1..{len(runs)}")
     return failed
 
 

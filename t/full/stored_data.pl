@@ -55,7 +55,8 @@ sub begin_with
 	my ($version, $preload, $objects) = @_;
 	$pg->finish if $pg;
 	install($version);
-	$pg = HTableNode->new('app', shared_preload_libraries => $preload // '', lock_timeout => '30s');
+	$pg = HTableNode->new('app', shared_preload_libraries => $preload // '', lock_timeout => '30s',
+		backups => 'undecided');
 	$pg->run('DROP EXTENSION htable_fdw', "CREATE EXTENSION htable_fdw VERSION '$objects'") if $objects;
 	$t->make_server($pg->db, 'hbase', $version eq '1.0' ? () : (write_mode => 'transaction'));
 	$t->htool("drop\t$table");
@@ -319,6 +320,9 @@ sub keeps_key_and_grant
 	my ($db, $plain, $concurrent) = ($pg->session, map { $t->table($_) } qw(plain concurrent));
 	$t->htool(map {"drop\t$_"} $plain, $concurrent);
 	$db->do('SET ROLE mover; CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY)');
+	like(state_of($db, "SELECT htable_move('a', 'hbase', '$plain')") . $db->errstr, qr/^55000.*no backups/,
+		'the update makes no decision on backups');
+	$pg->run('SELECT htable_backup_end()');
 	is(state_of($db, "SELECT htable_move('a', 'hbase', '$plain')"), '', 'a grant on htable_move holds');
 	is(state_of($db, "CALL htable_move_concurrently('b', 'hbase', '$concurrent')"), '',
 		'... and allows a concurrent move');
@@ -348,6 +352,7 @@ for (map { ([ $_, 'before' ], [ $_, 'after' ]) } qw(1.6 1.7 1.8 1.9 1.10 1.11))
 		is($pg->value($by_year), '{0,2}', 'writes maintain the index');
 		ok($pg->follows('book', 'book_here'), 'the mirror follows');
 		$pg->run('CREATE TABLE recent PARTITION OF event DEFAULT; INSERT INTO event VALUES (2), (20)');
+		unlike(plan_of($pg->db, 'DELETE FROM old', 'VERBOSE'), qr/exclusive/, 'a shared moved table stays shared');
 		is($pg->value('SELECT sum(id) FROM event'), 23, 'the partitioned table is read and written');
 		is(state_of($pg->db, 'CREATE TABLE remark (book int REFERENCES book); INSERT INTO remark VALUES (-1)'),
 			'23503', 'a foreign key can be added');
@@ -486,7 +491,7 @@ for my $version (qw(1.7 1.11))
 	$pg->run(q{SET htable_fdw.write_mode = through; INSERT INTO account VALUES ('b', 1)});
 	my $new = session_of($current);
 	update_extension();
-	like(state_of($new, 'CALL htable_backup()') . $new->errstr, qr/^55000.*Restart PostgreSQL/s,
+	like(state_of($new, 'SELECT htable_backup_end()') . $new->errstr, qr/^55000.*Restart PostgreSQL/s,
 		"a session of $version that locks no row keeps the new library out, too");
 }
 

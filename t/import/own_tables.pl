@@ -12,7 +12,7 @@ use Test::More;
 
 my $t = HTableTest->begin('own_tables');
 my $db = $t->connect;
-my %table = map { $_ => $t->table($_) } qw(moved recipe java digits);
+my %table = map { $_ => $t->table($_) } qw(packed moved recipe java digits);
 $t->htool(map { "create\t$table{$_}\tcf" } qw(recipe java digits));
 
 # Imports a table into the schema s, and returns the import's messages.
@@ -51,7 +51,16 @@ declare('recipe', 'int', outcome($db, "SELECT string_agg(attname || ' ' || attty
 	. " FROM pg_attribute WHERE attrelid = 'moved'::regclass AND attnum > 1"), 'postgres');
 $db->do($_) for 'INSERT INTO recipe TABLE moved', 'ALTER TABLE moved ADD PRIMARY KEY (id), ADD b bytea, ADD t text',
 	'UPDATE moved SET b = int8send(id), t = 1700000000000 + id * 1000',
+	'CREATE TABLE packed (LIKE moved INCLUDING ALL); INSERT INTO packed TABLE moved',
+	"SELECT htable_move('packed', 'hbase', '$table{packed}')", q{ALTER SERVER hbase OPTIONS (move_layout 'cells')},
 	"SELECT htable_move('moved', 'hbase', '$table{moved}')";
+
+for my $types (qw(safe guess detect))
+{
+	like(import_table('packed', "types '$types'"), qr/has packed rows.*pg_dump --schema-only/s,
+		"packed, types '$types': a notice names the layout");
+	is(typed_columns('packed'), 'NULL', '... and no column gets a type');
+}
 
 for my $case ([ 'moved', 'name text, t text' ], [ 'recipe', 'name text' ])
 {

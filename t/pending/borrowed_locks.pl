@@ -21,7 +21,7 @@ my $t = HTableTest->begin('borrowed_locks', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', dynamic_shared_memory_type => 'mmap',
 	autovacuum => 'off');
 my ($large, $rival, $small) = map { $pg->session } 1 .. 3;
-$t->make_server($pg->db, 'hbase', move_layout => 'packed', mvcc => 'on');
+$t->make_server($pg->db, 'hbase');
 
 # The large transactions change the even keys, and statements on other rows the odd ones.
 $pg->run('CREATE TABLE item (id int PRIMARY KEY, visits int, token int, code int)',

@@ -23,7 +23,7 @@ $db->do($_) for q{ALTER SERVER hbase OPTIONS (write_mode 'transaction')}, 'SET m
 	'CREATE TABLE twin (id int PRIMARY KEY, customer int NOT NULL, created int NOT NULL, buyer int, seller int,'
 	. ' code text, status text, remark text)',
 	q{INSERT INTO twin SELECT n, n / 10, 3 * n, n % 1000, n * 7 % 1000, 'c' || n,}
-	. q{ CASE n % 2000 WHEN 5 THEN 'lost' ELSE 'done' END, md5(n::text) FROM generate_series(0, 7999) n},
+	. q{ CASE n % 2000 WHEN 5 THEN 'lost' ELSE 'done' END, repeat(md5(n::text), 4) FROM generate_series(0, 7999) n},
 	'CREATE TABLE customer (id int PRIMARY KEY, firm int NOT NULL, name text)',
 	q{INSERT INTO customer SELECT n, n / 20, 'customer ' || n FROM generate_series(0, 799) n},
 	'CREATE TABLE clients (LIKE customer INCLUDING ALL); INSERT INTO clients TABLE customer', move('clients'),
@@ -33,7 +33,7 @@ $db->do($_) for q{ALTER SERVER hbase OPTIONS (write_mode 'transaction')}, 'SET m
 	(map {"CREATE INDEX ON old_orders ($_); CREATE INDEX ON new_orders ($_)"} qw(customer created buyer seller)),
 	move('old_orders'), 'CREATE TABLE orders (LIKE twin INCLUDING ALL); INSERT INTO orders TABLE twin',
 	(map {"CREATE INDEX ON orders ($_)"} qw(customer created buyer seller code status)),
-	$ENV{HTABLE_TEST_LAYOUT} ? () : q{ALTER SERVER hbase OPTIONS (move_layout 'packed', compression 'GZ')},
+	q{ALTER SERVER hbase OPTIONS (compression 'GZ')},
 	move('orders'), 'ANALYZE twin, customer, mixed';
 
 sub local_form { return $_[0] =~ s/\b(?:orders|mixed)\b/twin/gr =~ s/\bclients\b/customer/gr }

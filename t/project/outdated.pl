@@ -47,11 +47,18 @@ sub answer
 	return state_of($db, $sql) . ' ' . ($db->errstr // '');
 }
 
-my @uses = ('TABLE f', 'TABLE parent', 'TABLE file', 'EXPLAIN TABLE f', 'ANALYZE f', 'ANALYZE file', 'TRUNCATE f',
-	q{INSERT INTO f VALUES ('b')}, q{INSERT INTO parent VALUES ('a')}, q{UPDATE f SET v = 'new' WHERE k = 'a'},
-	'DELETE FROM f', q{COPY f FROM PROGRAM 'echo b,b' CSV}, q{SELECT htable_list_tables('hbase')},
+my @uses = ('TABLE f', 'TABLE parent', 'TABLE file', 'EXPLAIN TABLE f', 'ANALYZE f', 'ANALYZE file',
+	q{INSERT INTO parent VALUES ('a')}, q{SELECT htable_list_tables('hbase')},
 	'IMPORT FOREIGN SCHEMA "default" FROM SERVER hbase INTO public',
 	qq{SELECT htable_drop_table('hbase', '$table', true)});
+
+# Without preloading, the exclusive table "f" has a second reason to refuse writes, so the shared "part" gets them.
+sub writes_of
+{
+	my ($name) = @_;
+	return "TRUNCATE $name", "INSERT INTO $name VALUES ('a')", "UPDATE $name SET v = 'new' WHERE k = 'a'",
+		"DELETE FROM $name", "COPY $name FROM PROGRAM 'echo a,b' CSV";
+}
 
 # Event triggers see these from version 1.2 on.
 my @alterations = (map({"ALTER TABLE $_"} 'f RENAME v TO u', 'f RENAME TO g', 'f ADD n int DEFAULT 1', 'f DROP v',
@@ -104,7 +111,8 @@ for my $preload ('', 'htable_fdw')
 	{
 		subtest "version $version" . ($preload ? ', preloaded' : '') => sub {
 			install($version);
-			is_deeply(failing($REFUSED, @uses), [], 'foreign tables and clusters are not used');
+			is_deeply(failing($REFUSED, @uses, writes_of($preload ? 'f' : 'part')), [],
+				'foreign tables and clusters are not used');
 			is_deeply(failing($REFUSED, @alterations, $preload ? @hooked : ()), [], 'foreign tables are not altered');
 			is_deeply(failing(qr/^ $/, @local), [], 'local DDL works');
 			is_deeply(failing(qr/^(?!08|XX|57P|S1)/, $preload ? @others : (@others, @hooked[ 0 .. 2 ]), calls()), [],

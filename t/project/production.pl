@@ -90,6 +90,8 @@ step('a page joined to a local table', postgres => '17999; 18000',
 
 # ---- an exclusive table ----
 
+step('the first backup', postgres => 0, q{CALL ext.htable_backup(ttl => '14 days')},
+	'SELECT count(obstacle) FROM ext.htable_backups');
 step('a move, and an upsert through a parent', owner => 3,
 	'CREATE TABLE event (id bigint PRIMARY KEY, at timestamptz, body text); CREATE INDEX ON event (at)',
 	q{INSERT INTO event SELECT n, timestamptz '2026-10-25' + n * interval '1 h', repeat('x', 3000)
@@ -119,9 +121,8 @@ step('an upsert beside a moved partition', owner => '1,2; 11,2',
 	'INSERT INTO visit VALUES (1), (11)', q{SELECT ext.htable_move('old', 'hbase')},
 	'INSERT INTO visit VALUES (1), (11) ON CONFLICT (id) DO UPDATE SET n = visit.n + 1 RETURNING *');
 
-$pg->session('app')->do(q{ALTER SERVER hbase OPTIONS (move_layout 'packed', compression 'GZ', unbuilt_indexes 'on',
-	mvcc 'on')});
-step('a concurrent move into packed rows', owner => '1,3; 11,3',
+$pg->session('app')->do(q{ALTER SERVER hbase OPTIONS (compression 'GZ', unbuilt_indexes 'on')});
+step('a concurrent move', owner => '1,3; 11,3',
 	q{CALL ext.htable_move_concurrently('recent', 'hbase')}, 'UPDATE visit SET n = n + 1 RETURNING *');
 step('an upgrade of a packed table', owner => 3000,
 	'CREATE TABLE part (id int PRIMARY KEY, code varchar(9), name text); CREATE INDEX ON part (lower(name))',
@@ -167,10 +168,12 @@ step('a mirror', postgres => 2000, q{SELECT ext.htable_mirror('item', 'item_here
 	q{SELECT ext.htable_mirror_wait('item_here', '55 s')}, 'SELECT count(*) FROM item_here WHERE n = -1');
 ok($pg->shell('pg_dump -Fc -f dump app; PGOPTIONS=--htable_fdw.read_only=on pg_restore -d restored dump'),
 	'a dump is restored') or diag $pg->printed;
-is(outcome($pg->session('restored'), q{SELECT count(*) FROM shop.event WHERE at = '2026-10-26'}), 3, '... and read');
+my ($copy, $day) = ($pg->session('restored'), q{SELECT count(*) FROM shop.event WHERE at = '2026-10-26'});
+is(outcome($copy, $day), 'SQLSTATE 55000', '... and fenced');
+is(outcome($copy, "SET htable_fdw.read_only = on; $day"), 3, '... but read with read_only');
 step('the end of the mirror', postgres => '', q{SELECT ext.htable_mirror_end('item_here')});
-step('a backup', postgres => 1, q{ALTER FOREIGN TABLE old OPTIONS (exclusive 'true')}, 'CALL ext.htable_backup()',
-	'SELECT count(*) FROM ext.htable_backups WHERE obstacle IS NULL');
+step('a backup', postgres => 'NULL', 'CALL ext.htable_backup()',
+	'SELECT obstacle FROM ext.htable_backups ORDER BY started_at DESC LIMIT 1');
 step('... logs a COMMIT', owner => 1, 'UPDATE part SET stock = 2 WHERE id = 1 RETURNING id');
 step("... and two that together exceed HBase's limit on requests", owner => 2_600_000,
 	map {"UPDATE event SET body = repeat('x', $_) WHERE id = 1 RETURNING length(body)"} 1_800_000, 2_600_000);

@@ -50,6 +50,12 @@ $ENV{PGOPTIONS} .= ' -c htable_fdw.read_only=off';
 sub let_workers_write { return $pg->run('ALTER DATABASE app SET htable_fdw.read_only = ' . ($_[0] ? 'off' : 'on')) }
 let_workers_write(0);
 
+sub with_mvcc
+{
+	my $change = $_[0] ? 'DROP mvcc' : q{ADD mvcc 'off'};
+	return $pg->run(map {"ALTER SERVER $_ OPTIONS ($change)"} qw(direct gated));
+}
+
 my ($round, $committer) = (0);
 sub entries { return $pg->value('SELECT count(*) FROM htable_incomplete_commits') }
 sub through_gate { my ($sql, $db) = @_; return ($gate->run($db // $pg->db, $sql =~ s/#/$round/gr, sub { }))[0] }
@@ -119,6 +125,8 @@ for ([ 'a crash', \&crash ], [ "the postmaster's death", sub { crash('postmaster
 	is_finished_by('BEGIN READ ONLY; SET LOCAL ROLE reader; TABLE debit; ROLLBACK', "any reader finishes after $name");
 }
 
+# The table "blind" is written in mode through, which mvcc refuses.
+with_mvcc(0);
 $pg->run(q{ALTER SERVER gated OPTIONS (operation_timeout '3s')});
 begin_transfer();
 like(commit_with(sub { 'request' }), $delayed, 'so does an outage');
@@ -137,6 +145,7 @@ is(state_of($pg->session, "DROP INDEX $_ htable_redo_index"), '2BP01', "... nor 
 like(messages_of($pg->session, 'SET htable_fdw.read_only = on; TABLE debit'), qr/may lack rows/,
 	'a session with read_only warns instead of finishing it');
 is_finished_by(q{INSERT INTO blind (k, note) VALUES ('#', 'later')}, 'a write without a read finishes it first');
+with_mvcc(1);
 
 my $many = q{SET LOCAL work_mem = '64kB';
 	INSERT INTO large SELECT '#.' || i, 1, md5('') FROM generate_series(1, 10500) i};
@@ -190,17 +199,22 @@ commit_with(sub { $has_waited = join ' ', map { waits(@$_) + 0 } [ $unrelated, '
 is(join(' ', $has_waited, map { $_->pg_result + 0 } $unrelated, $listener), '0 1 0 1',
 	'a COMMIT with NOTIFY holds up no other NOTIFY, and queries wait for its rows');
 
-for my $setting (qw(off on))
+my $debit = 99;
+for ([ 1, 'off' ], [ 0, 'off' ], [ 0, 'on' ])
 {
+	my ($has_mvcc, $setting) = @$_;
+	$debit--;
+	with_mvcc(0) if !$has_mvcc && $setting eq 'off';
 	$other->do("SET htable_fdw.consistent_reads = $setting");
 	through_gate(q{BEGIN; UPDATE debit SET n = n - 1 WHERE k = '#';}
 		. q{ UPDATE credit SET n = n + 1, note = 'cut here' WHERE k = '#'}, $committer);
 	commit_with(sub {
-		eventually(sub { stored() =~ /^@{[ $setting eq 'on' ? 97 : 98 ]} / });
+		eventually(sub { stored() =~ /^$debit / });
 		waits($other, q{SELECT FROM debit d JOIN seen c USING (k) WHERE k = '#' AND d.n + c.n = 200});
 		return;
 	});
-	is($other->pg_result + 0, $setting eq 'on' ? 1 : 0, "a query sees a whole transfer only if set: $setting");
+	is($other->pg_result + 0, $has_mvcc || $setting eq 'on' ? 1 : 0,
+		"a query sees a whole transfer only with mvcc ($has_mvcc) or consistent_reads ($setting)");
 }
 $other->do('BEGIN; DECLARE open CURSOR FOR TABLE debit');
 ok(waits($committer, q{UPDATE debit SET n = 0 WHERE k = '1'}), 'a COMMIT waits for a consistent read');
@@ -212,6 +226,7 @@ is(outcome($other, "SELECT total() * 0, ($locks)"), '0,1', "a function's lock la
 $other->do('DECLARE ended CURSOR FOR TABLE debit; FETCH ALL FROM ended');
 is($pg->value($locks), 0, '... which ends with its last row');
 $other->do('COMMIT');
+with_mvcc(1);
 
 # ---- standbys ----
 
@@ -275,7 +290,6 @@ is(state_of($pg->session, q{SET ROLE reader; INSERT INTO debit VALUES ('p1'), ('
 $pg->run('GRANT EXECUTE ON FUNCTION htable_fdw_version TO PUBLIC');
 ok($pg->shell('PGOPTIONS= pg_dump -U backup app >/dev/null'), 'a backup role can run pg_dump');
 $pg->run('CREATE PUBLICATION everything FOR ALL TABLES', q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
-$pg->run(q{ALTER FOREIGN TABLE debit OPTIONS (mvcc 'off')});
 my @sessions = map { $pg->session } 1, 2;
 for my $number (1 .. 20)
 {

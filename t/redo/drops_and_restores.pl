@@ -199,7 +199,7 @@ $_->finish for $older, values %copies;
 my $young = HTableNode->without_preloading('young');
 $young->stop;
 $young->start;
-my $dropper = $young->session;
+$dropper = $young->session;
 $dropper->do(q{BEGIN; SET LOCAL deadlock_timeout = '10ms'; LOCK htable_redo});
 $_->do(q{LOAD 'htable_fdw'}) for $dropper, $young->db;
 ok(eventually(sub { $young->value('SELECT count(*) FROM pg_locks WHERE NOT granted') }, 10),

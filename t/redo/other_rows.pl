@@ -21,7 +21,7 @@ my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum =
 my $gate = HTableGate->for_sandbox;
 my $other = $pg->session;
 $gate->watch(qw(Multi ExecService));
-$t->make_server($pg->db, 'hbase', move_layout => 'packed', mvcc => 'on');
+$t->make_server($pg->db, 'hbase');
 
 my %keys = (plain => 'id int PRIMARY KEY', wide => 'id serial PRIMARY KEY', coded => 'id int PRIMARY KEY');
 for my $name (sort keys %keys)

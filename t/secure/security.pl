@@ -9,7 +9,8 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(child_processes create_extension descriptors explain_text memory_kb now_ms put release_is_alpha sqlstate_of wait_for);
+use HTableTest qw(child_processes create_extension descriptors explain_text memory_kb now_ms put
+	release_is_alpha sqlstate_of wait_for);
 use HTableUtils qw(plan_values);
 use IO::Socket::INET;
 use Test::More;

@@ -133,14 +133,10 @@ my $upsert = q{INSERT INTO f VALUES ('later', 1) ON CONFLICT (k) DO UPDATE SET n
 my $check = q{SELECT htable_check_table('f')};
 my $server = "BEGIN; CREATE SERVER s FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}'); ROLLBACK";
 is(state_of(after(), $upsert), '42P10', 'an upsert is refused where nothing has loaded the library');
-like(messages_of(after(), $check), qr/session_preload_libraries/, '... and htable_check_table says how to load it');
-$pg->run(q{ALTER DATABASE app SET session_preload_libraries = 'plpgsql', 'dict_snowball'});
-my @hints = messages_of(after(), $server) =~ /(ALTER DATABASE .*;)/g;
-is(scalar @hints, 1, '... as does CREATE SERVER, once');
-$pg->run(@hints);
-is(outcome(after(), 'SHOW session_preload_libraries'), 'plpgsql, dict_snowball, htable_fdw',
-	'the hint keeps other libraries');
-is(state_of(after(), $upsert), '', '... and lets the upsert work');
+like(messages_of(after(), $check), qr/shared_preload_libraries/, '... and htable_check_table says how to load it');
+is(scalar(() = messages_of(after(), $server) =~ /shared_preload_libraries/g), 1, '... as does CREATE SERVER, once');
+$pg->run('ALTER DATABASE app SET session_preload_libraries = htable_fdw');
+is(state_of(after(), $upsert), '', 'it works where the database loads the library');
 unlike(messages_of(after(), $check), qr/preload/, '... and nothing is said then');
 
 $pg->finish;

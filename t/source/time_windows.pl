@@ -163,7 +163,7 @@ subtest 'without the master' => sub {
 subtest 'an old snapshot' => sub {
 	my $moved = $t->table('moved');
 	$t->htool("drop\t$moved");
-	$t->make_server($db, 'packed', move_layout => 'packed', mvcc => 'on');
+	$t->make_server($db, 'packed');
 	$db->do($_) for 'CREATE TABLE moved (id int PRIMARY KEY, v int)',
 		'INSERT INTO moved SELECT i, 0 FROM generate_series(1, 5000) i',
 		"SELECT htable_move('moved', 'packed', '$moved')",

@@ -32,7 +32,7 @@ CONFLICT = "could not serialize access due to read/write dependencies"
 def _move(session: Session, hbase_prefix: str, table: str) -> None:
     """Moves a table.  If that adds a key column, a view of the table's name hides it."""
     session.ask(f"CREATE TABLE first_rows.{table} AS TABLE {table}; ANALYZE {table}")
-    session.ask(f"SELECT htable.htable_move('{table}', 'moved_hbase', '{hbase_prefix}{table}')")
+    session.ask(f"SELECT htable.htable_move('{table}', 'reg_hbase', '{hbase_prefix}{table}')")
     if session.ask(f"SELECT FROM pg_attribute WHERE attrelid = '{table}'::regclass AND attname = 'rowid'"):
         columns = session.ask(f"""SELECT attname FROM pg_attribute
             WHERE attrelid = 'first_rows.{table}'::regclass AND attnum > 0 ORDER BY attnum""")
