@@ -1,6 +1,7 @@
 # late_matches.pl - a query that needs only its first rows reads few, also if its matches lie at the far end.
 #
 # Each customer has ten consecutive orders, and each firm 20 consecutive customers.  Only the newest orders are open.
+# The tables are in cells, since at this size a scan of packed rows is hardly slower than the lookups.
 use strict;
 use warnings;
 
@@ -17,7 +18,7 @@ use constant ROWS => 12_000;
 my $t = HTableTest->begin('late_matches');
 my $db = $t->connect;
 my $hbase = $t->table('orders');
-$db->do($_) for q{ALTER SERVER hbase OPTIONS (write_mode 'transaction')}, 'SET max_parallel_workers_per_gather = 0',
+$db->do($_) for q{ALTER SERVER hbase OPTIONS (move_layout 'cells')}, 'SET max_parallel_workers_per_gather = 0',
 	'CREATE TABLE orders (id int PRIMARY KEY, customer int NOT NULL, seller int NOT NULL, shop int NOT NULL,'
 	. ' created int NOT NULL, status text NOT NULL, remark text)',
 	'INSERT INTO orders SELECT n, n / 10, n / 80, 0, 3 * n,'
@@ -293,4 +294,12 @@ with(q{SET LOCAL work_mem = '64kB'; ALTER TABLE orders OPTIONS (full_scan 'error
 	reads_at_most(10, "SELECT o.id $join WHERE shop = 0 AND firm > 50 $last");
 });
 $db->do('DROP INDEX by_shop, by_customer, by_status');
+$db->do($_) for q{ALTER SERVER hbase OPTIONS (DROP move_layout)}, q{SELECT htable_move_back('orders')},
+	(map {"CREATE INDEX ON orders ($_)"} qw(customer created)),
+	"SELECT htable_move('orders', 'hbase', '@{[ $t->table('packed') ]}')", 'ANALYZE orders';
+like(plan_of($db, "SELECT o.id $both_ends ORDER BY o.id DESC LIMIT 11"), qr/Fallbacks: 1.*Direction: forward/s,
+	'a packed table is not read far backward');
+with('SET LOCAL htable_fdw.examined_rows_limit = 3000',
+	sub { reads_at_most(3000, "SELECT o.id $join WHERE firm < 2 $last") });
+
 done_testing();

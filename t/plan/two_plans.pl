@@ -19,7 +19,7 @@ my %hbase = map { $_ => $t->table($_) } qw(orders clients old_orders);
 
 sub move { return "SELECT htable_move('$_[0]', 'hbase', '$hbase{$_[0]}')" }
 
-$db->do($_) for q{ALTER SERVER hbase OPTIONS (write_mode 'transaction')}, 'SET max_parallel_workers_per_gather = 0',
+$db->do($_) for 'SET max_parallel_workers_per_gather = 0',
 	'CREATE TABLE twin (id int PRIMARY KEY, customer int NOT NULL, created int NOT NULL, buyer int, seller int,'
 	. ' code text, status text, remark text)',
 	q{INSERT INTO twin SELECT n, n / 10, 3 * n, n % 1000, n * 7 % 1000, 'c' || n,}
@@ -31,9 +31,10 @@ $db->do($_) for q{ALTER SERVER hbase OPTIONS (write_mode 'transaction')}, 'SET m
 	'CREATE TABLE old_orders PARTITION OF mixed (PRIMARY KEY (id)) FOR VALUES FROM (0) TO (7000)',
 	'CREATE TABLE new_orders PARTITION OF mixed (PRIMARY KEY (id)) DEFAULT', 'INSERT INTO mixed TABLE twin',
 	(map {"CREATE INDEX ON old_orders ($_); CREATE INDEX ON new_orders ($_)"} qw(customer created buyer seller)),
-	move('old_orders'), 'CREATE TABLE orders (LIKE twin INCLUDING ALL); INSERT INTO orders TABLE twin',
+	q{ALTER SERVER hbase OPTIONS (move_layout 'cells')}, move('old_orders'),
+	'CREATE TABLE orders (LIKE twin INCLUDING ALL); INSERT INTO orders TABLE twin',
 	(map {"CREATE INDEX ON orders ($_)"} qw(customer created buyer seller code status)),
-	q{ALTER SERVER hbase OPTIONS (compression 'GZ')},
+	q{ALTER SERVER hbase OPTIONS (DROP move_layout, ADD compression 'GZ')},
 	move('orders'), 'ANALYZE twin, customer, mixed';
 
 sub local_form { return $_[0] =~ s/\b(?:orders|mixed)\b/twin/gr =~ s/\bclients\b/customer/gr }
