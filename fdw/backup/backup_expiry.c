@@ -154,13 +154,15 @@ htable_renewal_ttl(void)
 	foreach(lc, htable_backup_events(base, NULL))
 	{
 		const HtableBackupEvent *start = lfirst(lc);
+		/* A DBA's change of expires_at concerns only that backup.  Those of 1.11 have nothing else. */
+		int64		own = start->ttl > 0 ? start->ttl : ttl_of(start);
 		bool		is_called;
 
-		if (start->kind != HTABLE_EVENT_BACKUP || ttl_of(start) < 0)
+		if (start->kind != HTABLE_EVENT_BACKUP || own < 0)
 			continue;
 		is_called = htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED);
-		ttl = is_called ? Max(ttl_of(start), Min(last_called, ttl)) : ttl_of(start);
-		last_called = is_called ? ttl_of(start) : last_called;
+		ttl = is_called ? Max(own, Min(last_called, ttl)) : own;
+		last_called = is_called ? own : last_called;
 	}
 	table_close(base, AccessShareLock);
 	return ttl;

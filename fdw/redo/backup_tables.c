@@ -410,7 +410,8 @@ htable_event_insert(Relation base, HtableBackupEvent *event, bool survives_abort
 			Int32GetDatum(event->position.epoch), LSNGetDatum(event->position.lsn),
 			TimestampTzGetDatum(event->logged_at = event->logged_at != 0 ? event->logged_at : GetCurrentTimestamp()),
 			TimestampTzGetDatum(event->expires_at),
-			TimestampTzGetDatum(event->keeps_log_until), UInt64GetDatum(event->cluster)
+			TimestampTzGetDatum(event->keeps_log_until),
+			UInt64GetDatum(event->kind == HTABLE_EVENT_BACKUP ? event->ttl : event->cluster)
 	}};
 
 	Assert((event->backup != NULL) == htable_event_kinds[event->kind].belongs_to_backup);
@@ -462,6 +463,11 @@ event_of_row(const Row *row, HtableEventKind kind, ItemPointerData tid)
 		get_text(row, BASE_SNAPSHOT, false), get_text(row, BASE_GAP, false), get_text(row, BASE_IDENTITY, false),
 		DatumGetFullTransactionId(row->values[BASE_XID]), tid
 	};
+	if (kind == HTABLE_EVENT_BACKUP)
+	{
+		event->ttl = (int64) event->cluster;
+		event->cluster = 0;
+	}
 	return event;
 }
 

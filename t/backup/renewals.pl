@@ -93,6 +93,15 @@ subtest 'called backups' => sub {
 	$app->backup(q{ttl => '14 days'});
 };
 
+subtest 'the expiry of one backup' => sub {
+	my $ttl = shown('expires_at - started_at', next_day());
+	for my $change ('1 hour', '7 years')
+	{
+		$pg->run("UPDATE htable_backup.base SET expires_at = now() + '$change' WHERE backup = '@{[ $app->renewed ]}'");
+		is(shown('expires_at - started_at', next_day()), $ttl, "a change to $change does not pass to the renewals");
+	}
+};
+
 subtest 'gaps' => sub {
 	$pg->run(q{ALTER FOREIGN TABLE other OPTIONS (mvcc 'off', truncatable 'true')});
 	$app->age('2 hours');
@@ -108,7 +117,8 @@ subtest 'gaps' => sub {
 	is(renewals_after($alter), 1, 'a third renewal in an hour');
 	like(said($pg->db, $alter), qr/^WARNING.*Call htable_backup soon/s, 'a further gap gets a warning');
 	$app->age('1 hour');
-	is(renewals_after('UPDATE item SET n = n') . $app->obstacle, 1, '... and is closed after that hour');
+	write_item();
+	like($app->renewed, qr/^renewal/, '... and is closed after that hour');
 };
 
 subtest 'missing tables' => sub {
@@ -165,7 +175,11 @@ subtest 'the worker' => sub {
 	$app->age('15 days');
 	is(renewals_after('SET ROLE application; UPDATE item SET n = n'), 1, "it can use the owner's user mapping");
 	unlike($pg->logged, qr/could not drop snapshot/, '... also to drop snapshots');
-	$pg->run('CREATE USER MAPPING FOR postgres SERVER hbase');
+	$pg->run('CREATE USER MAPPING FOR postgres SERVER hbase', 'CREATE ROLE visitor',
+		'ALTER DATABASE app SET role = visitor');
+	$app->age('26 hours');
+	is(renewals_after('SET ROLE NONE; UPDATE item SET n = n'), 1, "it does not take the database's role");
+	$pg->run('ALTER DATABASE app RESET role');
 
 	# Many snapshots take longer than CREATE DATABASE waits.
 	$pg->run(('CREATE INDEX ON item (n)') x 20);
