@@ -69,8 +69,8 @@ extern void htable_ddl_clone_snapshot(HtableConnection *connection, const char *
 /* Returns the name of a namespace in UTF-8, or raises 22023. */
 extern const char *htable_ddl_namespace_name(const char *name);
 
-/* Creates a namespace, whose name is given as "name:". */
-extern void htable_ddl_create_namespace(HtableConnection *connection, const char *name);
+/* Creates the namespace of a table if it is missing. */
+extern void htable_ddl_ensure_namespace(HtableConnection *connection, const char *table_name);
 
 /* ---- snapshot_calls.c ---- */
 

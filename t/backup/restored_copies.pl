@@ -94,7 +94,8 @@ subtest 'a restored copy changes only its own namespace' => sub {
 		for drop($later), "SELECT htable_alter_family('hbase', '$later', 'add', 'e')",
 		"SELECT htable_drop_snapshot('hbase', '$snapshot')", "SELECT htable_move('later', 'hbase', '$later')",
 		"CALL htable_move_concurrently('next', 'hbase', '${later}2')",
-		qq{SELECT htable_create_table('hbase', '${later}2', '"d"')};
+		qq{SELECT htable_create_table('hbase', '${later}2', '"d"')},
+		"CREATE FOREIGN TABLE x (id int) SERVER hbase OPTIONS (table_name '$later', key 'id', exclusive 'true')";
 	$copy->do($_) for q{SELECT htable_move('later', 'hbase')}, q{CALL htable_move_concurrently('next', 'hbase')};
 	is(join(' ', grep { !/$app->{prefix}.*:$app->{prefix}/ } $app->tables("$home:")), "$home:later $home:next",
 		'its moves go there');
@@ -110,8 +111,10 @@ subtest 'a restored copy changes only its own namespace' => sub {
 	$app->backup(undef, $bare);
 	$bare->disconnect;
 	$pg->session('postgres')->do('CREATE DATABASE early TEMPLATE bare');
-	my ($early) = restored($pg->session('early'));
+	my ($early, $early_home) = restored($pg->session('early'));
 	like(said($early, drop($later)), $refused, 'so does a copy from before the first move');
+	$early->do(q{CREATE TABLE first (id int PRIMARY KEY); SELECT htable_move('first', 'hbase')});
+	is(join(' ', $app->tables("$early_home:")), "$early_home:first", '... which can rehearse that move');
 };
 
 # Once the index's creator is dropped, the copy counts as its heir, as after a point-in-time restore.
