@@ -45,16 +45,21 @@ guarding_parent(Oid relid, Oid role)
 	return OidIsValid(parent) && !has_privs_of_role(role, htable_owner_of_relation(relid)) ? parent : InvalidOid;
 }
 
-bool
-htable_has_privilege_on_parent(Oid relid, Oid role, AclMode mode, bool raises)
+/* The statement may have named any ancestor. */
+void
+htable_check_truncate_on_parent(Oid relid)
 {
-	Oid			parent = guarding_parent(relid, role);
+	Oid			parent = guarding_parent(relid, GetUserId());
+	ListCell   *lc;
 
-	if (!OidIsValid(parent) || mode == 0 || pg_class_aclmask(parent, role, mode, ACLMASK_ALL) == mode)
-		return true;
-	if (raises)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, get_rel_name(parent));
-	return false;
+	if (!OidIsValid(parent))
+		return;
+	foreach(lc, get_partition_ancestors(relid))
+	{
+		if (pg_class_aclcheck(lfirst_oid(lc), GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK)
+			return;
+	}
+	aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, get_rel_name(parent));
 }
 
 /* `columns` are those of the partition, as a range table has them.  The rules are those of ExecCheckOneRelPerms. */
@@ -96,8 +101,16 @@ htable_may_name_partition(Oid relid, Oid role, AclMode mode, bool raises)
 {
 	Oid			parent = guarding_parent(relid, role);
 
-	if (!OidIsValid(parent) || check_enable_rls(parent, role, true) != RLS_ENABLED)
-		return htable_has_privilege_on_parent(relid, role, mode, raises);
+	if (!OidIsValid(parent))
+		return true;
+	if (check_enable_rls(parent, role, true) != RLS_ENABLED)
+	{
+		bool		is_granted = mode == 0 || pg_class_aclmask(parent, role, mode, ACLMASK_ALL) == mode;
+
+		if (!is_granted && raises)
+			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, get_rel_name(parent));
+		return is_granted;
+	}
 	if (raises)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

@@ -35,6 +35,18 @@ $db->do("GRANT ALL ON event, event_hbase TO $role");
 is(as_role($count), 1000, 'without row security, grants on both are valid');
 $db->do("REVOKE ALL ON event FROM $role");
 is(as_role($count), 'SQLSTATE 42501', 'a REVOKE on the parent holds for the partition');
+is(rolled_back(join('', map {"ALTER TABLE $_ OWNER TO $role;"} qw(event event_hbase))
+		. " GRANT CREATE ON SCHEMA public TO $role; SET ROLE $role;"
+		. " REVOKE ALL ON event FROM PUBLIC, $role; GRANT ALL ON event TO $role;"
+		. ' CREATE TABLE remark (event int REFERENCES event)'), '', "... but leaves its owner's privileges");
+$db->do($_) for 'CREATE TABLE top (id int NOT NULL) PARTITION BY RANGE (id)', 'CREATE TABLE low (id int PRIMARY KEY)',
+	"SELECT htable_move('low', 'hbase', '@{[ $t->table('low') ]}')", q{SELECT htable_add_parent('low')},
+	q{ALTER FOREIGN TABLE low_hbase OPTIONS (truncatable 'true')},
+	'ALTER TABLE top ATTACH PARTITION low DEFAULT', "GRANT TRUNCATE ON low_hbase TO $role";
+is(as_role('TRUNCATE low_hbase'), 'SQLSTATE 42501', 'TRUNCATE needs the privilege on the parent');
+$db->do("GRANT TRUNCATE ON top TO $role");
+is(state_of($t->connect(user => $role), 'TRUNCATE top'), '', '... or on the table that it names above that');
+$db->do('DROP TABLE top');
 $db->do("GRANT ALL ON event_hbase TO $role; GRANT SELECT (id) ON event_hbase TO $role");
 is(outcome($db, "SELECT htable_remove_parent('event'); SELECT has_any_column_privilege('$role', 'event', 'SELECT')"), 0,
 	"htable_remove_parent does not revive the partition's grants");
