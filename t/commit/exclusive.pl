@@ -80,7 +80,10 @@ sub set_mvcc
 {
 	my ($value) = @_;
 	my $change = $value ? "ADD mvcc '$value'" : 'DROP mvcc';
-	return $watcher->do(join ';', map {"ALTER SERVER $_ OPTIONS ($change)"} qw(hbase gated spelled));
+	$watcher->do(join ';', map {"ALTER SERVER $_ OPTIONS ($change)"} qw(hbase gated spelled));
+	# The new connection repeats its first requests.
+	begin_case();
+	return run(q{UPDATE t SET n = 2 WHERE k = '@a'});
 }
 
 sub start { my ($session, $sql) = @_; return $session->do(sql($sql), { pg_async => PG_ASYNC }) }

@@ -1,4 +1,6 @@
 # index_guards.pl - no DDL and no other foreign table leaves an index incomplete, and commands find the right index.
+#
+# The table is in cells and has no mvcc, since either default would refuse the other writers by itself.
 use strict;
 use warnings;
 
@@ -22,6 +24,7 @@ $t->make_server($db, 'second', HTableTest::other_address());
 $db->do("DROP ROLE IF EXISTS $_; CREATE ROLE $_; GRANT USAGE ON FOREIGN SERVER hbase TO $_;"
 	. " CREATE USER MAPPING FOR $_ SERVER hbase") for $owner, $stranger;
 $db->do(<<"SQL");
+ALTER SERVER hbase OPTIONS (move_layout 'cells', mvcc 'off');
 CREATE SCHEMA own AUTHORIZATION $stranger;
 CREATE TABLE member (id int PRIMARY KEY, "eMail" text CONSTRAINT by_mail UNIQUE, n int);
 CREATE INDEX by_n ON member (n);

@@ -48,15 +48,21 @@ $db->do('ROLLBACK');
 # The query pauses in its first batch.  Meanwhile unread rows move ahead and back, and its first row moves back.
 my $slow = "$join AND (m.place + a.id - m.author) % 40 < pause()::int $page";
 like(plan_of($db, $slow), qr/Index Batches: in the order/, 'the paused query has the order of the index');
-$other->do('SELECT pg_advisory_lock(1)');
-my $query = $db->prepare($slow, { pg_async => PG_ASYNC });
-$query->execute;
-wait_for(60, sub { $other->selectrow_array("SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
-$other->do("UPDATE message SET place = $_->[1] WHERE room = 0 AND place = $_->[0]")
-	for [ 11_920, 20_000 ], [ 11_960, 40 ], [ 12_000, 11_840 ];
-$other->do('SELECT pg_advisory_unlock(1)');
-$query->pg_result;
-is("@{[ map {@$_} @{ $query->fetchall_arrayref } ]}", '20000 12000 11880 11840 11800',
-	'concurrent updates neither hide, repeat nor misplace a row');
+for ([ 'off', '20000 12000 11880 11840 11800' ], [ 'on', '12000 11960 11920 11880 11840' ])
+{
+	my ($mvcc, $expected) = @$_;
+	$db->do('ALTER SERVER hbase OPTIONS (' . ($mvcc eq 'off' ? "mvcc 'off'" : 'DROP mvcc') . ')');
+	$other->do('SELECT pg_advisory_lock(1)');
+	my $query = $db->prepare($slow, { pg_async => PG_ASYNC });
+	$query->execute;
+	wait_for(60, sub { $other->selectrow_array("SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
+	$other->do("UPDATE message SET place = $_->[1] WHERE room = 0 AND place = $_->[0]")
+		for [ 11_920, 20_000 ], [ 11_960, 40 ], [ 12_000, 11_840 ];
+	$other->do('SELECT pg_advisory_unlock(1)');
+	$query->pg_result;
+	is("@{[ map {@$_} @{ $query->fetchall_arrayref } ]}", $expected,
+		"mvcc $mvcc: concurrent updates neither hide, repeat nor misplace a row");
+	$db->do('UPDATE message m SET place = t.place FROM twin t WHERE t.id = m.id AND t.place >= 11920');
+}
 $db->do('DROP INDEX message_room_place_idx');
 done_testing();

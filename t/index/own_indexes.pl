@@ -135,7 +135,8 @@ is(value($copy, $is_listed), 0, 'a restored database drops the index table of a 
 $copy->disconnect;
 $t->{guard}->do("DROP DATABASE $copy_name WITH (FORCE)");
 is(state_of($db, 'UPDATE t SET a = -1 WHERE id = 1'), '', 'DROP INDEX in a copy of the database spares the original');
-like(messages_of($db, 'CREATE TEMP TABLE alike (LIKE t INCLUDING ALL)'), qr/not copied/, 'LIKE warns of the indexes');
+like(messages_of($db, 'CREATE TEMP TABLE alike (LIKE t INCLUDING ALL)'), qr/WARNING.*cannot copy/,
+	'LIKE warns of the indexes');
 like(plan_of($db, 'SELECT * FROM t WHERE a = 7'), qr/found by index by_a(?!.*Not Used)/s, 'a restored index is used');
 cmp_ok(rows_read('SELECT * FROM t WHERE a = 8'), '<=', 50, 'a search for ten rows examines at most 50');
 cmp_ok(rows_read(q{DO $$ BEGIN FOR i IN 1 .. 100 LOOP UPDATE t SET u = 'v' || i WHERE u = 'u' || i;

@@ -7,6 +7,7 @@ use File::Temp qw(tempdir);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableNode;
 use HTableTest qw(put sqlstate_of);
 use Test::More;
 
@@ -23,7 +24,8 @@ sub copy_installed
 	return system('cp', '-p', "$installed/$file", $folder) == 0;
 }
 
-my $db = $t->connect;
+my $pg = HTableNode->without_preloading('app');
+my $db = $pg->session('postgres');
 copy_installed('htable_fdw.so') or BAIL_OUT("no library in $installed");
 $db->do("CREATE FUNCTION handler() RETURNS fdw_handler LANGUAGE c AS '$folder/htable_fdw', 'htable_fdw_handler'");
 $db->do("CREATE FUNCTION validator(text[], oid) RETURNS void"
@@ -43,5 +45,6 @@ copy_installed('htable_quorum');
 is($db->selectrow_array('SELECT n FROM rows'), 1, 'with the program beside it, it reads HBase');
 
 $db->disconnect;
+$pg->finish;
 $t->finish;
 done_testing();

@@ -350,7 +350,8 @@ $db->do($_) for "SET TimeZone = 'America/New_York'", "SET DateStyle = 'SQL, DMY'
 	"SET client_min_messages = error", "SET statement_timeout = '120s'", "SET plan_cache_mode = force_generic_plan";
 
 my @switches = map { $_->[0] }
-	@{ $db->selectall_arrayref("SELECT name FROM pg_settings WHERE name LIKE 'htable\\_fdw.enable\\_%' ORDER BY 1") };
+	@{ $db->selectall_arrayref("SELECT name FROM pg_settings WHERE name LIKE 'htable\\_fdw.enable\\_%'"
+		. " AND context = 'user' ORDER BY 1") };
 cmp_ok(scalar @switches, '>=', 5, 'there are switches to turn: ' . join ' ', map { s/.*enable_//r } @switches);
 
 # How a query is run on foreign tables: what is set for it, and the tables.  Those

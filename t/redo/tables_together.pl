@@ -2,7 +2,8 @@
 # failure of one table loses nothing.
 #
 # Each transaction inserts an order, a line and a note.  The tables are moved in both layouts, have indexes, and are on
-# a server that leads through a proxy.  Readers use other foreign tables, which do not.
+# a server that leads through a proxy.  Readers use other foreign tables, which do not.  With mvcc, they would wait
+# for the whole COMMIT.
 use strict;
 use warnings;
 
@@ -24,7 +25,7 @@ my $gate = HTableGate->for_sandbox;
 my @tables = qw(orders line note);
 my @layouts = qw(cells packed);
 $gate->watch(qw(Multi Mutate));
-$t->make_server($pg->db, $_, move_layout => 'cells') for qw(gated direct);
+$t->make_server($pg->db, $_, move_layout => 'cells', mvcc => 'off') for qw(gated direct);
 for my $layout (@layouts)
 {
 	$pg->run("ALTER SERVER gated OPTIONS (SET move_layout '$layout')", "CREATE SCHEMA $layout");

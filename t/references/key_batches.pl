@@ -87,15 +87,15 @@ is(beside($refer, $_), '', "a new reference does not delay $_")
 	for $refer, q{UPDATE entry SET note = 'x' WHERE id = 20000}, 'DELETE FROM entry WHERE id = 19999';
 is(beside('INSERT INTO link (code) VALUES (5)', 'UPDATE entry SET code = NULL WHERE id = 6'), '',
 	'... nor the change of another unique value');
-for ([ 'READ COMMITTED', 7, '' ], [ 'READ COMMITTED', 8, ', (5)' ], [ 'REPEATABLE READ', 9, '' ])
+for ([ 'READ COMMITTED', 7, '', 23503 ], [ 'READ COMMITTED', 8, ', (5)', 23503 ], [ 'REPEATABLE READ', 9, '', 40001 ])
 {
-	my ($level, $id, $more) = @$_;
+	my ($level, $id, $more, $state) = @$_;
 	$db->do("BEGIN; UPDATE entry SET code = -id WHERE id = $id");
 	$other->do("SET TRANSACTION ISOLATION LEVEL $level; INSERT INTO link (code) VALUES ($id)$more",
 		{ pg_async => PG_ASYNC });
 	wait_for(60, sub { outcome($db, "SELECT pg_blocking_pids($other->{pg_pid}) <> '{}'") });
 	$db->do('COMMIT');
-	is(eval { $other->pg_result } // $other->state, 23503, "a reference that has waited finds value $id gone");
+	is(eval { $other->pg_result } // $other->state, $state, "a reference that has waited finds value $id gone");
 }
 my $load = 'INSERT INTO item SELECT n, NULL, 100 FROM generate_series(30001, 41000) n';
 is(beside($load, $remove), '', 'a large load leaves locks for the rows that it refers to');

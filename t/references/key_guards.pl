@@ -67,6 +67,12 @@ is(outcome($db, q{SELECT * FROM htable_foreign_keys WHERE referring_table = 'fil
 # ---- DDL and writes ----
 
 my $keys = 'SELECT count(*) FROM htable_foreign_keys';
+sub in_mode_through
+{
+	my ($table) = @_;
+	return "ALTER FOREIGN TABLE $table OPTIONS (mvcc 'off'); SET htable_fdw.write_mode = through";
+}
+
 my $triggers = q{SELECT count(*) FROM pg_trigger WHERE tgname ~ '^RI_htable'};
 my $orphan = 'INSERT INTO file VALUES (999)';
 my $cascade = 'DELETE FROM feed WHERE id = 1';
@@ -86,7 +92,7 @@ is(tried($_->[0]), $_->[1], $_->[0] =~ s/\s+/ /gr) for
 	map({ [ $_, '0A000' ] } 'TRUNCATE feed', 'TRUNCATE feed CASCADE', 'ALTER TABLE feed SET UNLOGGED',
 		'CREATE TABLE x () INHERITS (feed)', "$second; DELETE FROM x", 'CREATE TEMP TABLE x (e int REFERENCES entry)',
 		'CREATE TABLE x (entry int) PARTITION BY LIST (entry); ALTER TABLE x ATTACH PARTITION file DEFAULT',
-		q{ALTER FOREIGN TABLE entry ALTER feed OPTIONS (column 'd:x')},
+		q{ALTER FOREIGN TABLE entry ALTER feed OPTIONS (SET column 'd:x')},
 		q{ALTER FOREIGN TABLE entry ADD at timestamptz OPTIONS (column ':timestamp')},
 		map({"ALTER FOREIGN TABLE entry OPTIONS ($_)"} 'DROP exclusive', q{SET write_mode 'through'}, q{row_ttl '9'},
 			q{insert_mode 'upsert'}, q{SET table_name 'x'}, q{on_bad_value 'null'}),
@@ -110,7 +116,7 @@ $db->do(q{ALTER FOREIGN TABLE entry OPTIONS (truncatable 'true')});
 like(messages_of($db, $_), qr/cannot bypass the foreign keys/, $_)
 	for 'TRUNCATE entry', 'DROP TABLE file; TRUNCATE entry',
 	'DROP TABLE file, feed CASCADE; ALTER FOREIGN TABLE entry OPTIONS (DROP exclusive); TRUNCATE entry',
-	'DROP TABLE file, feed CASCADE; SET htable_fdw.write_mode = through; DELETE FROM entry',
+	"DROP TABLE file, feed CASCADE; ${\ in_mode_through('entry')}; DELETE FROM entry",
 	"SELECT htable_alter_family('hbase', '$hbase', 'alter', 'd', '{\"TTL\": 5}')";
 $db->do("SELECT htable_create_table('hbase', '$log', '[\"d\"]'); CREATE FOREIGN TABLE log (id int, n int)"
 	. " SERVER hbase OPTIONS (table_name '$log', key 'id', family 'd', truncatable 'true');"
@@ -141,7 +147,7 @@ $db->do($refer);
 is(tried("DROP TABLE tag; ALTER FOREIGN TABLE $late OPTIONS (SET family 'e');"
 	. qq{ SELECT htable_alter_family('hbase', '$late', 'alter', 'd', '{"TTL": 5}')}), '0A000',
 	'a former family gets no TTL while ROLLBACK could restore the key');
-for ([ "TRUNCATE $late", 1 ], [ "SET htable_fdw.write_mode = through; DELETE FROM $late", 1 ],
+for ([ "TRUNCATE $late", 1 ], [ in_mode_through($late) . "; DELETE FROM $late", 1 ],
 	[ "DELETE FROM $late", 0 ])
 {
 	my $messages = messages_of($db, "BEGIN; DROP FOREIGN TABLE $late CASCADE; $declare; $_->[0]; ROLLBACK");
@@ -242,7 +248,9 @@ is(tried("$no_scans; ALTER TABLE entry VALIDATE CONSTRAINT entry_feed_fkey, ADD 
 is(tried("$no_scans; ALTER TABLE entry ADD FOREIGN KEY (id) REFERENCES feed") . ' '
 	. tried("$no_scans; SELECT sum(feed) FROM entry"), '23503 0A000', '... which applies again after a violation');
 
-is(tried(q{ALTER TABLE entry ADD again int OPTIONS (column 'd:feed', encoding 'postgres')}), '0A000',
+my $of_feed = outcome($db, q{SELECT string_agg(format('%I %L', option_name, option_value), ', ') FROM pg_attribute,}
+	. q{ pg_options_to_table(attfdwoptions) WHERE attrelid = 'entry'::regclass AND attname = 'feed'});
+is(tried("ALTER TABLE entry ADD again int OPTIONS ($of_feed)"), '0A000',
 	'no second column may write the cell of a key');
 
 # ---- dumps ----

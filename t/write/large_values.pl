@@ -13,13 +13,13 @@ use constant VALUE_BYTES => 50_000;
 
 my $t = HTableTest->begin('large_values');
 my $db = $t->connect;
-my $table = $t->table('docs');
 my %mode = (through => q{write_mode 'through'}, buffered => q{write_mode 'transaction'},
-	exclusive => q{write_mode 'transaction', exclusive 'true'});
-$t->htool("create\t$table\tf");
+	exclusive => q{exclusive 'true'});
+my %table = map { $_ => $t->table($_) } keys %mode;
+$t->htool(map {"create\t$_\tf"} values %table);
 $db->do($_) for 'CREATE TABLE twin (k text COLLATE "C" PRIMARY KEY, n int, s text, body text)',
 	map { qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C", n int, s text, body text) SERVER hbase
-		OPTIONS (table_name '$table', family 'f', row_marker 'f:_', $mode{$_})} } keys %mode;
+		OPTIONS (table_name '$table{$_}', family 'f', row_marker 'f:_', $mode{$_})} } keys %mode;
 
 sub fill
 {
@@ -44,7 +44,7 @@ sub received
 	return $db->selectrow_array($bytes) - $before;
 }
 
-fill('through', 10, 29);
+fill($_, 10, 29) for keys %mode;
 $db->do('ANALYZE ' . join ', ', keys %mode);
 
 my @sparing = (
@@ -70,6 +70,8 @@ for my $mode (sort keys %mode)
 	{
 		$db->do($sql =~ s/@/twin/gr);
 		my $bytes = received($sql =~ s/@/$mode/gr);
+		# With mvcc, a deleted row is read whole for older snapshots.
+		next if $mode eq 'exclusive' && $sql =~ /^DELETE/;
 		# Old servers test one cell, so the weak check of a NULL or a DELETE reads the row again.
 		next if $mode eq 'through' ? $sql =~ /IS NULL|DELETE/ && release_is_before('2.3') : release_is_before('2.4');
 		cmp_ok($bytes, '<', VALUE_BYTES, "$mode: $sql");
@@ -85,7 +87,7 @@ $t->htool("create\t$other\tf;g");
 $db->do($_) for qq{CREATE FOREIGN TABLE other (k text OPTIONS (column ':key') COLLATE "C", n int, limits int,
 		c bigint OPTIONS (encoding 'binary'),
 		u int, body text NOT NULL, o text OPTIONS (column 'g:o'), m jsonb OPTIONS (column 'f:m*')) SERVER hbase
-		OPTIONS (table_name '$other', family 'f', row_marker 'f:_', $mode{exclusive})},
+		OPTIONS (table_name '$other', family 'f', row_marker 'f:_', $mode{exclusive}, mvcc 'off')},
 	q{INSERT INTO other SELECT i, 1, 9, 0, i, repeat('x', 50000), 'o',
 		CASE WHEN i % 2 = 0 THEN '{"mx": "keep"}'::jsonb END
 		FROM generate_series(10, 19) AS i}, 'ANALYZE other', 'CREATE UNIQUE INDEX ON other (u)';
@@ -156,6 +158,7 @@ is(strips(), 1, '... which then needs more rows to return');
 
 # ---- another program changes the row before COMMIT ----
 
+my $table = $table{buffered};
 my %outside = (
 	'n' => put($table, '10', 'f', 'n', 7), 'n to the same' => put($table, '10', 'f', 'n', 1),
 	'body' => put($table, '10', 'f', 'body', 'other'), 'a new cell' => put($table, '10', 'f', 'z', 'z'),
@@ -171,12 +174,12 @@ for my $sql (q{UPDATE buffered SET n = n + 1 WHERE k = '10'}, q{UPDATE buffered 
 		for my $switch (qw(on off))
 		{
 			$db->do("SET htable_fdw.enable_projection = $switch");
-			fill('through', 10, 12);
+			fill('buffered', 10, 12);
 			$db->do("BEGIN; $sql; SELECT pg_sleep(0.005)");
 			$t->htool($outside{$change});
 			my $state = state_of($db, 'COMMIT');
 			$seen{$state}++;
-			$outcome{$switch} = "$state " . (contents('through') // '');
+			$outcome{$switch} = "$state " . (contents('buffered') // '');
 		}
 		is($outcome{on}, $outcome{off}, "the same outcome after a change of $change: $sql");
 	}

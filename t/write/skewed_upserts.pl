@@ -26,7 +26,7 @@ my $db = $pg->session;
 create_extension($db);
 $t->make_server($db, 'hbase');
 $db->do("CREATE FOREIGN TABLE $_->[0] SERVER hbase OPTIONS (table_name '$table{$_->[1]}', family 'cf', $_->[2])")
-	for [ "t ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive', "exclusive 'on'" ],
+	for [ "t ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive', "exclusive 'on', mvcc 'off'" ],
 	[ "other ($columns)", 'exclusive', $upserts_through ],
 	[ "versions ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive',
 		"$upserts_through, shape 'versions'" ],
