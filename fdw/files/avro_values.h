@@ -16,6 +16,6 @@ extern bool htable_avro_to_datum(HtableFileType *type, const rc_avro_value *valu
 								 HtableBadValue *bad);
 
 /* Returns the PostgreSQL type that corresponds to an Avro type, or InvalidOid for Avro's null. */
-extern Oid	htable_avro_column_type(const rc_avro_type *type, int32 *typmod);
+extern Oid	htable_avro_column_type(const rc_avro_type *type);
 
 #endif							/* HTABLE_AVRO_VALUES_H */

@@ -1,8 +1,38 @@
 /*
  * file_errors.c
- *		Raises the errors of records and files, or counts those that on_bad_value tolerates.
+ *		Raises the errors of values, records and files, or counts those that on_bad_value tolerates.
  */
-#include "files.h"
+#include "file_values.h"
+
+#include "utils/builtins.h"
+
+/* Maximum bytes of a value that a message shows. */
+#define MAX_VALUE_BYTES_IN_MESSAGE		100
+
+char *
+htable_excerpt_for_message(rc_bytes text)
+{
+	Size		len = Min(text.len, MAX_VALUE_BYTES_IN_MESSAGE);
+	HtableBadValue ignored;
+	const char *shown;
+	bool		is_cut = len < text.len;
+
+	while (len > 0 && len < text.len && (text.data[len] & 0xC0) == 0x80)
+		len--;
+	shown = htable_text_to_server((const char *) text.data, len, &len, &ignored);
+	if (shown == NULL)
+		return htable_show_bytes((const char *) text.data, text.len);
+	return psprintf("%.*s%s", (int) len, shown, is_cut ? "..." : "");
+}
+
+bool
+htable_refuse_text(const HtableFileType *type, rc_bytes text, int sqlerrcode, const char *why, const char *hint,
+				   HtableBadValue *bad)
+{
+	return htable_file_value_error(bad, sqlerrcode, hint,
+							 psprintf("invalid value for type %s: \"%s\" %s",
+									  format_type_be(type->base), htable_excerpt_for_message(text), why));
+}
 
 static char *
 describe_record_location(const HtableFileReadState *read)

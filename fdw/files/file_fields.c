@@ -2,8 +2,8 @@
  * file_fields.c
  *		Matches the names of columns with those of a record's fields.
  *
- * An exact match always wins.  A case-insensitive match counts only if it is unique among both the columns and the
- * fields.
+ * An exact match always wins.  Otherwise names are folded: letter case does not count, and a space or a hyphen equals
+ * an underscore.  Such a match counts only if it is unique among both the columns and the fields.
  */
 #include "files.h"
 
@@ -22,10 +22,10 @@ typedef struct HtableColumnFieldName
 {
 	rc_bytes	name;
 	uint32		hash;
-	int			next;			/* Index of the next name that differs at most in letter case, or -1. */
+	int			next;			/* Index of the next name that is equal when folded, or -1. */
 	/*
-	 * Set only in the first of the names that differ only in case: index of the record's field that matches them
-	 * case-insensitively, or HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
+	 * Set only in the first of the names that are equal when folded: index of the record's field that matches them
+	 * inexactly, or HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
 	 */
 	int			inexact;
 } HtableColumnFieldName;
@@ -40,12 +40,18 @@ htable_unicode_locale(void)
 	return unicode;
 }
 
-/* Lower-cases a character.  Non-ASCII letters follow Unicode's simple mapping, whatever the database's locale is. */
+static inline pg_wchar
+fold_separator(pg_wchar c)
+{
+	return c == ' ' || c == '-' ? '_' : c;
+}
+
+/* Non-ASCII letters are lower-cased by Unicode's simple mapping, whatever the database's locale is. */
 static pg_wchar
-lower_case_character(pg_wchar c)
+fold_character(pg_wchar c)
 {
 	if (c < 0x80)
-		return pg_ascii_tolower(c);
+		return pg_ascii_tolower(fold_separator(c));
 	return htable_unicode_locale() != (locale_t) 0 ? towlower_l(c, htable_unicode_locale()) : c;
 }
 
@@ -62,27 +68,27 @@ consume_utf8_character(rc_bytes *text)
 }
 
 bool
-htable_equal_ignoring_case(rc_bytes a, rc_bytes b)
+htable_names_match(rc_bytes a, rc_bytes b)
 {
 	while (a.len > 0 && b.len > 0)
 	{
-		if (lower_case_character(consume_utf8_character(&a)) != lower_case_character(consume_utf8_character(&b)))
+		if (fold_character(consume_utf8_character(&a)) != fold_character(consume_utf8_character(&b)))
 			return false;
 	}
 	return a.len == b.len;
 }
 
-/* Hashes a name without regard to letter case, which in ASCII is the bit 0x20. */
+/* In ASCII, letter case is the bit 0x20. */
 static inline uint32
-hash_name_ignoring_case(rc_bytes name)
+hash_folded_name(rc_bytes name)
 {
 	uint32		hash = 0;
 	Size		i = 0;
 
 	for (; i < name.len && !IS_HIGHBIT_SET(name.data[i]); i++)
-		hash = hash * 129 + (name.data[i] | 0x20);
+		hash = hash * 129 + (fold_separator(name.data[i]) | 0x20);
 	for (rc_bytes rest = {name.data + i, name.len - i}; rest.len > 0;)
-		hash = hash * 129 + (lower_case_character(consume_utf8_character(&rest)) | 0x20);
+		hash = hash * 129 + (fold_character(consume_utf8_character(&rest)) | 0x20);
 	return murmurhash32(hash);
 }
 
@@ -101,7 +107,7 @@ hash_ends_of_name(rc_bytes name)
 	return ((uint64) end << 16 ^ name.data[0] << 8 ^ name.len) * UINT64CONST(0x9E3779B97F4A7C15) >> 48;
 }
 
-/* Returns the hash slot of the group of names equal to `name` but for case, or the free slot where it belongs. */
+/* Returns the hash slot of the group of names that match `name`, or the free slot where it belongs. */
 static inline int *
 find_hash_slot_for_name(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
 {
@@ -111,7 +117,7 @@ find_hash_slot_for_name(const HtableFieldIndex *index, rc_bytes name, uint32 has
 
 		if (*slot < 0 || (index->wanted[*slot].hash == hash &&
 						  (rc_bytes_equal(name, index->wanted[*slot].name) ||
-						   htable_equal_ignoring_case(name, index->wanted[*slot].name))))
+						   htable_names_match(name, index->wanted[*slot].name))))
 			return slot;
 	}
 }
@@ -131,7 +137,7 @@ htable_field_index_create(const rc_bytes *wanted, int n)
 	index->had = palloc0(n * sizeof(bool));
 	for (int i = 0; i < n; i++)
 	{
-		uint32		hash = hash_name_ignoring_case(wanted[i]);
+		uint32		hash = hash_folded_name(wanted[i]);
 		int		   *slot = find_hash_slot_for_name(index, wanted[i], hash);
 
 		index->wanted[i] = (HtableColumnFieldName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT};
@@ -150,11 +156,11 @@ map_column_to_field(HtableFieldIndex *index, int *sources, int name_index, int s
 }
 
 /*
- * For a group of column names that differ only in case: maps each name that has no exactly matching field to the
- * record's field that matches case-insensitively.
+ * For a group of column names that are equal when folded: maps each name that has no exactly matching field to the
+ * record's field that matches inexactly.
  */
 static void
-match_names_ignoring_case(HtableFieldIndex *index, int group, int *sources)
+match_folded_names(HtableFieldIndex *index, int group, int *sources)
 {
 	HtableColumnFieldName *wanted = index->wanted;
 	int			source = wanted[group].inexact;
@@ -190,7 +196,7 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 	{
 		int		   *guess = &index->guesses[hash_ends_of_name(present[field]) & index->mask];
 		bool		is_guessed = *guess >= 0 && rc_bytes_equal(present[field], wanted[*guess].name);
-		uint32		hash = is_guessed ? 0 : hash_name_ignoring_case(present[field]);
+		uint32		hash = is_guessed ? 0 : hash_folded_name(present[field]);
 		int			group = is_guessed ? *guess : *find_hash_slot_for_name(index, present[field], hash);
 		bool		is_exact = false;
 		int			rival;
@@ -214,7 +220,7 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 			field : HTABLE_FIELD_AMBIGUOUS;
 	}
 	for (int i = 0; i < ninexact; i++)
-		match_names_ignoring_case(index, index->inexact[i], sources);
+		match_folded_names(index, index->inexact[i], sources);
 }
 
 bool
@@ -223,7 +229,7 @@ htable_report_ambiguous_field(rc_bytes wanted, HtableBadValue *bad)
 	return htable_file_value_error(bad, ERRCODE_AMBIGUOUS_COLUMN,
 							 "Give the field's exact name in the column's option \"column\".",
 							 psprintf("field \"%s\" is ambiguous, because several names differ from "
-									  "it only in letter case", htable_excerpt_for_message(wanted)));
+									  "it only in letter case, spaces or hyphens", htable_excerpt_for_message(wanted)));
 }
 
 char *

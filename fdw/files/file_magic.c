@@ -13,6 +13,8 @@
 /* Offset of the magic string in a POSIX ustar header. */
 #define TAR_MAGIC_OFFSET	257
 
+#define RESULT_CLASS	"org.apache.hadoop.hbase.client.Result"
+
 #define SUPPORTED_COMPRESSIONS_HINT		"Only gzip, zstd, bzip2, and Hadoop's deflate and snappy are decompressed."
 
 static bool
@@ -129,6 +131,9 @@ htable_reject_binary_file(rc_bytes head)
 
 	if (inner != RC_COMPRESSION_NONE)
 		raise_unsupported_file_format(rc_compression_name(inner), "It is compressed twice. Decompress it once.");
+	/* The header of a SequenceFile names the class of its values. */
+	if (has_magic_number_at(head, 0, "SEQ\x06") && memmem(head.data, head.len, RESULT_CLASS, strlen(RESULT_CLASS)))
+		raise_unsupported_file_format("HBase's Export", "Load it with HBase's Import, or read a snapshot instead.");
 	for (int i = 0; i < lengthof(known); i++)
 	{
 		if (has_magic_number_at(head, known[i].at, known[i].magic) && (!known[i].may_be_text || looks_binary(head)))

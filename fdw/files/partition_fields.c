@@ -62,7 +62,7 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 							   int max_records, HtablePartitionField *found)
 {
 	HtableFileTable copy = {table->rel, table->serverid, table->options, palloc_array(HtableFileColumn, table->nfields),
-							table->field_names, table->nfields, .tolerates = true};
+							table->field_names, table->nfields, .tolerates = true, .accepts_guesses = true};
 	List	   *partitions = htable_parse_path_partitions(file->path);
 	const HtableHivePartition **of_field = palloc_array(const HtableHivePartition *, table->nfields);
 	Datum	   *values = palloc_array(Datum, MaxHeapAttributeNumber);
@@ -83,8 +83,6 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 	}
 	rows = htable_file_rows_create(&copy, storage);
 	read = unconstify(HtableFileReadState *, htable_file_rows_read_state(rows, &position));
-	/* Guesses are announced by the scan, which may not read this file at all. */
-	pg_atomic_write_u32(&htable_census_of_csv(read->index->census)->announced, PG_UINT32_MAX);
 	htable_file_rows_open(rows, file, 0, 1);
 	read->supplies = NIL;
 	for (int n = 0; n < max_records && htable_file_rows_next(rows, values, nulls); n++)

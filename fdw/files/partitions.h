@@ -22,8 +22,8 @@ typedef struct HtableHivePartition
 
 extern List *htable_parse_path_partitions(const char *path);
 
-/* Warns and returns true if a file is in a directory of Hive's transactional tables that "path" does not name. */
-extern bool htable_warn_of_transactional_directory(const HtableFileTable *table, const List *files);
+/* Raises 0A000 if a file is in a directory of Hive's transactional tables that "path" does not name. */
+extern void htable_refuse_transactional_directory(const HtableFileTable *table, const List *files);
 
 /* Returns whether a column's field name ends in "=", so that the column shows only the partition directory. */
 extern bool htable_column_is_partition_only(const HtableFileTable *table, int field);
@@ -47,6 +47,13 @@ extern void htable_fill_partition_columns(HtableFileReadState *read);
  * columns get none, unless the records have a field for every column.
  */
 extern int	htable_assign_field_positions(const HtableFileReadState *read, int present, int *sources);
+
+/* ---- spark_log.c ---- */
+
+/* Reads the log whose directory has `entries`.  Raises 22P04 if it is incomplete. */
+extern List *htable_read_spark_log(HtableFileStorage *storage, const char *directory, const rc_file_entry *entries,
+								   size_t n);
+extern bool htable_spark_has_committed(const List *log, const char *name);
 
 /* ---- file_list.c ---- */
 

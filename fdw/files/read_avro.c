@@ -20,7 +20,7 @@ typedef struct AvroFieldColumnMap
 {
 	int		   *first_column;	/* Per field: first column that shows it, or NO_COLUMN. */
 	int		   *next_column;	/* Per column: next column that shows the same field, or NO_COLUMN. */
-	List	   *ambiguous;		/* Columns that several fields match case-insensitively. */
+	List	   *ambiguous;		/* Columns that several fields match inexactly. */
 } AvroFieldColumnMap;
 
 typedef struct AvroReader
@@ -87,23 +87,27 @@ is_record_or_union_of_records(const rc_avro_type *root)
 	return found;
 }
 
-/* Tells a scan or an import once that the values of `type` lose a union's branch, unless the user has chosen that. */
+/* Refuses a type whose values lose a union's branch, unless the user has chosen that. */
 static void
-report_ambiguous_union(HtableFileReadState *read, const rc_avro_type *type)
+check_ambiguous_union(HtableFileReadState *read, const rc_avro_type *type)
 {
 	HtableUnionBranch choice = read->table->options->union_branch;
-	bool		is_import = read->table->rel == NULL;
 
-	/* An import does not declare ':record', which alone names the branch of a whole record. */
-	if (is_import && choice == HTABLE_BRANCH_NAMED && type->is_ambiguous && is_record_or_union_of_records(type))
-		choice = HTABLE_BRANCH_UNDECLARED;
-	if (!type->has_ambiguous || read->warned_union || choice != HTABLE_BRANCH_UNDECLARED)
+	if (!type->has_ambiguous || read->table->accepts_guesses)
 		return;
-	read->warned_union = true;
-	ereport(is_import ? NOTICE : WARNING,
-			(errmsg("Avro schema has a union whose branches can look alike"),
-			 errhint("With the table option union_branch 'named', a jsonb column for the field or for ':record' "
-					 "shows the branch. Choose 'unnamed' if the branch does not matter.")));
+	if (choice == HTABLE_BRANCH_UNDECLARED)
+		htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
+								"With the table option union_branch 'named', a jsonb column for the field or for "
+								"':record' shows the branch. Choose 'unnamed' if the branch does not matter.",
+								"Avro schema has a union whose branches can look alike");
+	if (choice == HTABLE_BRANCH_NAMED && read->table->rel == NULL && type->is_ambiguous &&
+		is_record_or_union_of_records(type) && !read->told_of_union)
+	{
+		ereport(NOTICE,
+				(errmsg("Avro schema is a union of records that can look alike"),
+				 errhint("Add a jsonb column for ':record', which shows the branch.")));
+		read->told_of_union = true;
+	}
 }
 
 /* Returns the schema's root as a record, or a union of records and null, with the same binary encoding. */
@@ -144,7 +148,7 @@ map_record_fields_to_columns(HtableFileReadState *read, const rc_avro_type *reco
 			layout->ambiguous = lcons_int(i, layout->ambiguous);
 		else
 		{
-			report_ambiguous_union(read, record->parts[sources[i]]);
+			check_ambiguous_union(read, record->parts[sources[i]]);
 			layout->next_column[i] = layout->first_column[sources[i]];
 			layout->first_column[sources[i]] = i;
 		}
@@ -220,7 +224,7 @@ avro_begin(HtableFileReadState *read)
 	if (reader->row_type->kind == RC_AVRO_UNION)
 		reject_duplicate_union_branches(reader->row_type);
 	if (reader->row_type->is_ambiguous || read->table->record != NULL || read->table->rel == NULL)
-		report_ambiguous_union(read, reader->root);
+		check_ambiguous_union(read, reader->root);
 	reader->layouts = palloc0((reader->row_type->kind == RC_AVRO_UNION ? reader->row_type->count :
 							   1) * sizeof(AvroFieldColumnMap *));
 	return reader;
@@ -364,8 +368,8 @@ widen_field_of_same_name(List *fields, int count, const HtableFileField *field)
 			continue;
 		if (!OidIsValid(known->typid))
 			*known = *field;
-		else if (OidIsValid(field->typid) && (known->typid != field->typid || known->typmod != field->typmod))
-			*known = (HtableFileField) {known->name, known->typid == field->typid ? field->typid : JSONBOID, -1};
+		else if (OidIsValid(field->typid) && known->typid != field->typid)
+			known->typid = JSONBOID;
 		return true;
 	}
 	return false;
@@ -382,7 +386,7 @@ append_record_fields(List *fields, const rc_avro_type *record)
 
 		htable_avro_check_utf8(record->names[i], NULL);
 		field->name = htable_bytes_copy(record->names[i]);
-		field->typid = htable_avro_column_type(record->parts[i], &field->typmod);
+		field->typid = htable_avro_column_type(record->parts[i]);
 		if (!widen_field_of_same_name(fields, before, field))
 			fields = lappend(fields, field);
 	}
@@ -438,7 +442,7 @@ htable_avro_schema_fields(HtableFileReadState *read, rc_bytes text)
 		raise_avro_error(err.status, err.message);
 	fields = list_fields_of_row_type(schema_root_as_record(rc_avro_schema_root(schema)));
 	warn_of_schema_evolution(schema);
-	report_ambiguous_union(read, rc_avro_schema_root(schema));
+	check_ambiguous_union(read, rc_avro_schema_root(schema));
 	rc_avro_schema_free(schema);
 	return fields;
 }

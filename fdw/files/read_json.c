@@ -325,6 +325,7 @@ json_next(HtableFileReadState *read, void *state)
 	if (reader->layout == LAYOUT_ARRAY ? !advance_to_next_array_item(read, reader) : skip_space(reader->text) == '\0')
 		return false;
 	read->number++;
+	read->members = &reader->members;
 	read->line = reader->text->line;
 	if (unlikely(!consume_and_split_record(read, reader, &is_last, &ends_early, &bad)))
 	{

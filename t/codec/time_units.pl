@@ -114,8 +114,7 @@ $lake->put('a.avro', "Obj\x01\x02\x16avro.schema" . pack('C2', 2 * length($schem
 $lake->declare(q{us timestamptz OPTIONS (format 'epoch_microseconds')}, "path 'a.avro'");
 is($lake->outcome, '1970-01-01 00:00:00.001+00', 'a plain long of Avro has the unit of the format');
 $lake->declare(q{us timestamptz OPTIONS (format 'epoch_milliseconds')}, "path 'a.csv'");
-like(messages_of($db, 'TABLE arrived'), qr/\AWARNING:[^\n]*after the year 9999(?!.*(?:WARNING|ERROR))/s,
-	'a file with a finer unit gives one warning');
+like($lake->outcome, qr/^22008 .*after the year 9999.*'epoch_microseconds'/, 'a file with a finer unit is refused');
 $lake->declare('us timestamptz', "path 'a.csv'");
 like($lake->outcome, qr/^22007 .*HINT: .*'epoch_microseconds'/, 'a number without a unit has a hint');
 $lake->declare(q{us int OPTIONS (format 'epoch_seconds')}, "path 'a.csv'");

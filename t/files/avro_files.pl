@@ -120,7 +120,6 @@ for my $case (
 	[ $millis, long(1500), 'bigint', '1500' ],
 	[ $millis, long(1500), 'timestamp(0)', '1970-01-01 00:00:01' ],
 	[ $millis, long(-86400000), 'date', '1969-12-31' ],
-	[ $millis, long(-1), 'date', '1969-12-31' ],
 	[ $millis, long(1500), 'text', '1970-01-01 00:00:01.5+00' ],
 	[ $millis, long(9224318016000000), 'timestamptz', qr/^22008 / ],
 	[ $millis, long(-4611686018427387904), 'jsonb', qr/^22008 / ],
@@ -151,12 +150,29 @@ for my $case (
 $avro->put('one.avro', header(qq({"type": "map", "values": ["string", $millis]}))
 	  . block(1, long(2) . sized('s') . long(0) . sized("a\n\xff") . sized('t') . long(1)
 		. long(9224318016000000) . long(0)));
-$avro->declare('one.avro', "value jsonb, whole text OPTIONS (column ':record')", "on_bad_value 'null'");
+$avro->declare('one.avro', "value jsonb, whole text OPTIONS (column ':record')");
+like($avro->answer, qr/^22P04 .*union_branch/s, 'branches that look alike need an option');
+$db->do("ALTER FOREIGN TABLE t OPTIONS (on_bad_value 'null', union_branch 'unnamed')");
 is($avro->answer, 'NULL|{"s":"\\\\x610aff","t":9224318016000000}', '":record" shows bad values as they are stored');
 
 $db->do("SET timezone = 'Asia/Tokyo'; SET datestyle = 'German'");
 is(converted($millis, long(0), 'jsonb'), '"1970-01-01T00:00:00+00:00"', 'settings of the session do not change JSON');
+like(converted(logical('long', 'local-timestamp-millis'), long(0), 'timestamptz'), qr/^22007 .*no time zone/,
+	'a local timestamp is no instant outside UTC');
 $db->do("SET timezone = 'UTC'; RESET datestyle");
+like(converted($millis, long(-1), 'date'), qr/^22007 .*time of day/, 'a date does not drop a time of day');
+
+# ---- files that arrive after an import ----
+
+for ([ $decimal, sized("\x7d"), logical('bytes', 'decimal', '"precision": 9, "scale": 4'), sized('1'), qr/^0\.0049$/ ],
+	[ '"float"', pack('f<', 1), '"double"', pack('d<', 12_345_678.91), qr/^22P02 .*"inferred"/s ])
+{
+	my ($schema, $data, $later_schema, $later_data, $expected) = @$_;
+	$avro->put('one.avro', header($schema) . block(1, $data));
+	$db->do("DROP FOREIGN TABLE t; IMPORT FOREIGN SCHEMA t FROM SERVER lake INTO public OPTIONS (path 'one.avro')");
+	$avro->put('one.avro', header($later_schema) . block(1, $later_data));
+	like($avro->answer, $expected, "an imported column does not round a later $later_schema");
+}
 
 my $list = '{"type": "record", "name": "l", "fields": [{"name": "value", "type": ["null", "l"]}]}';
 my $deflated = substr compress(long(1)), 2, -1;

@@ -75,7 +75,12 @@ for my $case ([ ORC => 'a', "ORC\21\0\0\n\6" ], [ Parquet => 'a.snappy', "PAR1\x
 	like(read_file(@file), qr/^22P04 .*format of $format/, "$format is refused by name in $file[0]");
 }
 like($lake->outcome("IMPORT FOREIGN SCHEMA p FROM SERVER lake INTO public OPTIONS (path '*.snappy.parquet')"),
-	qr/^HV00J .*Parquet.*DuckDB/, '... and by the path');
+	qr/^HV00J .*Parquet.*loading.md/, '... and by the path');
+like($lake->outcome("IMPORT FOREIGN SCHEMA p FROM SERVER lake INTO public OPTIONS (path 'warehouse/sales')"),
+	qr/^HV00J .*Parquet and ORC are not supported/, 'a directory without a format is told of Parquet');
+like(read_file('a', "SEQ\6\x31org.apache.hadoop.hbase.io.ImmutableBytesWritable"
+		. "\x25org.apache.hadoop.hbase.client.Result"),
+	qr/^22P04 .*Export.*Import/, "HBase's Export is told of its Import");
 
 # ---- Avro ----
 

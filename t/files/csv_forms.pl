@@ -1,5 +1,5 @@
 # csv_forms.pl - CSV files with titles, other delimiters and local notations give the rows of the clean file.
-# That holds for declared and imported tables, and whatever stays ambiguous gets a message that names an option.
+# That holds for declared and imported tables, and whatever stays ambiguous gets an error that names an option.
 use strict;
 use warnings;
 
@@ -196,11 +196,11 @@ like(declared({ 1 => "day\n13/02/2024\n", 2 => "day\n01/02/2024\n" }, 'day date'
 for (
 	[ 'a comma that may separate thousands', "id;price\n1;1,234\n", qr/^1\|1,234 NOTICE.*decimal_separator/ ],
 	[ 'days up to 12', "id,day\n1,01/02/2024\n", qr{^1\|01/02/2024 NOTICE.*date_order} ],
-	[ 'a title or a column of lists', "tags\na;b\nc;d\n", qr/^a;b c;d WARNING.*skip_lines '1' and delimiter ';'/ ],
-	[ 'two delimiters that fit', "id;name;price, net\n1;Lamp;19,25\n", qr/WARNING.*delimiter ';'/ ],
-	[ 'a header of years below a title', "Sales,,\ncountry,2025,2026\nDE,1,2\n", qr/WARNING.*skip_lines/ ],
-	[ 'a title above text', "Sales,,\na,b,c\nx,y,z\n", qr/^x\|y\|z WARNING.*skip_lines '0'/ ],
-	[ 'a last field without a name', "a,b,\nx,y,z\nu,2,\n", qr/^x\|y u\|2 WARNING/ ],
+	[ 'a title or a column of lists', "tags\na;b\nc;d\n", qr/^22P04 .*skip_lines '1' and delimiter ';'/ ],
+	[ 'two delimiters that fit', "id;name;price, net\n1;Lamp;19,25\n", qr/^22P04 .*delimiter ',' or ';'/ ],
+	[ 'a header of years below a title', "Sales,,\ncountry,2025,2026\nDE,1,2\n", qr/^22P04 .*skip_lines/ ],
+	[ 'a title above text', "Sales,,\na,b,c\nx,y,z\n", qr/^22P04 .*skip_lines '0'.*skip_lines '1'/ ],
+	[ 'a last field without a name', "a,b,\nx,y,z\nu,2,\n", qr/^22P04 .*without a name.*header 'off'/ ],
 	[ 'a header that lacks a name', "a,b\nx,y,z\nu,v,3\n", qr/^22P04 .*has 3 fields(?!.*line 2, set)/ ])
 {
 	like(imported($_->[1]), $_->[2], "imported: $_->[0]");
@@ -208,24 +208,28 @@ for (
 
 # ---- the row labels of R and pandas ----
 
+my @several_labels = (",,,label,n\neu,web,a,new,NaN\neu,shop,b,old,3\nus,web,c,new,4\n",
+	",,label\neu,a,new\neu,b,old\nus,c,new\n");
 like(imported(@$_[ 0, 1 ], 'SELECT count(*) FROM arrived'), qr/^3 /, 'every record follows ' . $_->[0] =~ s/\n.*//sr)
 	for [qq("","score"\n"ann",NA\n"bob",7\n"cy",9\n)], [qq("";"name"\n"a";"x"\n"b";"y"\n"c";"z"\n)],
-	[",,,label,n\neu,web,a,new,NaN\neu,shop,b,old,3\nus,web,c,new,4\n"], [",,label\neu,a,new\neu,b,old\nus,c,new\n"];
-like(imported($_), qr/^1\|a\|2 2\|b\|3 WARNING.*skip_lines '0'/,
-	'a title in the last field is skipped with a warning')
+	map { [ $_, "skip_lines '0'" ] } @several_labels;
+like(imported($_), qr/^22P04 .*skip_lines '0' to omit/, 'a second field without a name needs an option')
+	for @several_labels;
+like(imported($_), qr/^22P04 .*skip_lines '1'/, 'a title in the last field needs an option')
 	for map {",,Total\n$_\n1,a,2\n2,b,3\n"} 'id,name,n', 'id,name,NA';
-like(imported(",,Printed by HR\nname,dept,city\nann,it,rome\n"),
-	qr/^ann\|it\|rome WARNING/, '... also above only text');
+like(imported(",,Printed by HR\nname,dept,city\nann,it,rome\n"), qr/^22P04 .*skip_lines '1'/,
+	'... also above only text');
 for my $labeled (map {"$_,low,high\n2025-03-01,1,2\n2025-03-02,3,4\n"} '', "\n", "Report\n\n", "# a\n# b\n")
 {
 	for my $file ($labeled, $labeled =~ tr/,/;/r, $labeled =~ tr/,/\t/r)
 	{
-		my ($options) = imported($file) =~ /^1\|2 3\|4 .*HINT: .* options (.*), and rename/;
+		my ($header) = imported($file) =~ /^22P04 .* line \d, set the option (.*)\. CONTEXT/;
+		my ($options) = imported($file, $header && $header =~ s/ and/,/r) =~ /^1\|2 3\|4 .* options (.*), and rename/;
 		is(imported($file, $options), '2025-03-01|1|2 2025-03-02|3|4', "the notice's hint reads row labels: $options");
 	}
 }
 
-# ---- a guess is proved or announced ----
+# ---- a guess is proved or refused ----
 
 my $wide = "id,name,age\n" . "4,d,30\n" x 9;
 for (
@@ -239,7 +243,7 @@ for (
 	[ 'many lines', "Al\n" x 6 ])
 {
 	my ($what, $above) = @$_;
-	like($_, qr/skip_lines '/, "not dropped silently: $what")
+	like($_, qr/^22P04 .*skip_lines '/, "not dropped silently: $what")
 		for declared($above . $wide, 'id int, age int'), imported($above . $wide);
 }
 is(declared("id,name\n1,a\nid,name,age\n4,d,30\n", 'id int, age int', "skip_lines '2'"), '4|30',
@@ -247,25 +251,25 @@ is(declared("id,name\n1,a\nid,name,age\n4,d,30\n", 'id int, age int', "skip_line
 for ("#name,city,age\nAl,Rome,NA\nBo,Oslo,30\n", "name, city, zip\nAl,London,SW1\nBo,Oslo,1234\n",
 	"note\nfirst\n\ncall back; urgent\n", "note\na;b\n1;2\n")
 {
-	like(imported($_), qr/WARNING.*skip_lines '0'/, 'a header that is skipped as a title is announced');
+	like(imported($_), qr/^22P04 .*skip_lines '0'/, 'a header that could be a title is refused');
 	like(imported($_, "skip_lines '0'", 'SELECT count(*) FROM arrived'), qr/^2\b(?!.*skip_lines)/,
 		'... and can be kept');
 }
-like(imported("# people\n#name,city,age\nAl,Rome,NA\nBo,Oslo,30\n"), qr/WARNING.*skip_lines/,
+like(imported("# people\n#name,city,age\nAl,Rome,NA\nBo,Oslo,30\n"), qr/^22P04 .*skip_lines/,
 	'... also below a comment');
 is(imported("Sales 2026\nid;name\n1;a\n2;b\n"), '1|a 2|b', 'a phrase above a regular table is a title');
-like(imported(qq(Rent,"1,234.50"\nFood,7\n)), qr/WARNING.*header 'off'/, 'a record taken as the header is announced');
+like(imported(qq(Rent,"1,234.50"\nFood,7\n)), qr/^22P04 .*header 'off'/, 'a record is not taken as the header');
 like(imported("a,a\nb,c\n"), qr/^42702 .*skip_lines '1' only if/, 'repeated names may be a record');
 
 is(imported("# a\n# b\n# c\n# d\nid,level\n1,20\n", '', $options_of_table), '', 'IMPORT does not count comments');
 like(imported("sep=;\n1;a\n", "header 'off'", $options_of_table), qr/delimiter=;\z/, '... or sep= above records');
-like(declared("# a\nid,name\n2,b\n", $two, "skip_lines '4'"), qr/WARNING.*"skip_lines" skips the whole file/,
+like(declared("# a\nid,name\n2,b\n", $two, "skip_lines '4'"), qr/^22P04 .*"skip_lines" skips the whole file/,
 	'a file does not vanish silently');
 is(declared('', $two, "skip_lines '4'") . declared("id,name\n", $two, "skip_lines '1', header 'off'"), '',
 	'... but may have no records');
 
 my $bank = "Rent;-500,00\nFood;-7,50\n";
-like($_, qr/WARNING.*option delimiter ';'/, 'without a header, a second delimiter that fits is announced')
+like($_, qr/^22P04 .*option delimiter ';'/, 'without a header, a second delimiter that fits is refused')
 	for imported($bank, "header 'off'", 'SELECT'), imported("x\n$bank", "header 'off', skip_lines '1'", 'SELECT'),
 	declared($bank, $two, "header 'off'");
 is(imported($bank, "header 'off', delimiter ';'"), 'Rent|-500.00 Food|-7.50', '... unless one is given');
@@ -287,30 +291,30 @@ sub amounts
 	return join '', map { "x$delimiter" . (/\Q$delimiter/ ? qq("$_") : $_) . "\n" } 'n', @values;
 }
 
-my $announced = qr/WARNING.*option decimal_separator/;
+my $refused = qr/^22P04 .*option decimal_separator/;
 for my $d (',', "\t")
 {
-	like(imported(amounts($d, '1,3', 2, '1,10')), $announced, 'lists that are imported as numbers are announced');
-	like(declared(amounts($d, @$_), 'n numeric'), $announced, 'a typing error proves no decimal comma')
+	like(imported(amounts($d, '1,3', 2, '1,10')), $refused, 'lists are not imported as numbers');
+	like(declared(amounts($d, @$_), 'n numeric'), $refused, 'a typing error proves no decimal comma')
 		for [ '12,500', '2,50' ], [ '2,50', '3,10', ('-12,500') x 3 ], [ '2,50', (7) x 20_000, '12,500' ];
 }
 is(imported(amounts(',', '1,3', '1,10'), "decimal_separator '.'"), 'x|1,3 x|1,10', 'decimal_separator keeps lists');
 is(declared(amounts(',', '12,500'), 'n numeric', "decimal_separator ','"), '12.500', '... and settles a fraction');
 is(imported(amounts(',', '-19,25', '1200,00')), 'x|-19.25 x|1200.00', "a bank's amounts prove the decimal comma");
-like(declared(amounts(';', '1.200', 950), 'n numeric'), $announced, 'semicolons put a decimal point in doubt');
+like(declared(amounts(';', '1.200', 950), 'n numeric'), $refused, 'semicolons put a decimal point in doubt');
 is(declared(amounts(',', '1.200', 950), 'n numeric'), '1.200 950', '... but commas do not');
 for my $d (';', "\t")
 {
-	like(declared({ $_ => amounts($d, '19,25'), 2 => amounts($d, '1.200') }, 'n float8'), $announced,
+	like(declared({ $_ => amounts($d, '19,25'), 2 => amounts($d, '1.200') }, 'n float8'), $refused,
 		"another file's decimal comma puts a point in doubt")
 		for 1, 3;
 }
 my %both = (1 => amounts('|', ('19,25') x 50_000), 2 => amounts('|', ('1.200') x 50_000));
 my $declare = "CREATE FOREIGN TABLE arrived (n numeric) SERVER lake OPTIONS (path '" . path_of(\%both) . "')";
-like(told("$declare; ANALYZE arrived; SELECT"), $announced, '... also in ANALYZE');
+like(told("$declare; ANALYZE arrived; SELECT"), $refused, '... also in ANALYZE');
 like(told("$declare; SET LOCAL parallel_setup_cost = 0; SET LOCAL min_parallel_table_scan_size = 0;"
 		. " SET LOCAL parallel_leader_participation = off; EXPLAIN ANALYZE SELECT sum(n) FROM arrived"),
-	qr/Parallel Foreign Scan.*$announced/, '... and among parallel workers');
+	qr/$refused.*parallel worker/, '... and among parallel workers');
 
 # ---- thousands separators ----
 
@@ -337,15 +341,15 @@ like(declared(amounts(',', '1,234.50', $_), 'n numeric'), qr/^22P02 /, "$_ is no
 	for '1,2,3', '1,23.5', '1234,567.5', '0,123.5', '1,234 567', '1,234,5', '1,234.', '1.234,50', '2,50';
 like(declared(amounts(',', '1,234', '19.25'), 'n numeric'), qr/^22P02 /, 'unproven thousands are refused');
 like(declared(amounts("\t", qw(1.250 2.375 1.250.375)), 'n numeric', "on_bad_value 'null'"),
-	qr/^1.250 2.375 .*option decimal_separator/s, 'one typing error does not turn fractions into thousands');
-like(declared(amounts("\t", '1,250', '2,375', '1,250,375'), 'n numeric'), $announced, '... or it is announced');
-like(declared(amounts(';', '1,250', '2,50', '1.250'), 'n numeric', "decimal_separator ','"), $announced,
+	$refused, 'one typing error does not turn fractions into thousands');
+like(declared(amounts("\t", '1,250', '2,375', '1,250,375'), 'n numeric'), $refused, '... or thousands into fractions');
+like(declared(amounts(';', '1,250', '2,50', '1.250'), 'n numeric', "decimal_separator ','"), $refused,
 	'... also with the option');
 for my $d (',', "\t")
 {
 	my $file = qq(qty${d}amount\n1.200$d"1.234,50"\n2.500$d"2.000,00"\n);
 	my ($option) = imported($file) =~ /(OPTIONS \(.*?\),)/;
-	like(declared($file, 'qty numeric'), $announced, 'an undeclared field that contradicts the point is announced');
+	like(declared($file, 'qty numeric'), $refused, 'an undeclared field that contradicts the point is refused');
 	like(imported($file, '', "ALTER FOREIGN TABLE arrived $option ALTER qty TYPE numeric; SELECT qty FROM arrived"),
 		qr/^1200 2500 (?!.*WARNING)/s, "... and with IMPORT's advice it proves the thousands");
 }
@@ -381,7 +385,8 @@ for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000))
 	{
 		push @noisy, "$file gives $got" if $is_plain;
 		push @silent, "$file gives $got" if $got =~ s/ *NOTICE.*//r ne $rows
-			&& $got !~ /(?:WARNING|ERROR).*option "?(?:null|skip_lines|delimiter|decimal_separator|header)\b/;
+			&& $got !~ /(?:WARNING:\ +empty\ rows|ERROR).*option\ "?
+				(?:null|skip_lines|delimiter|decimal_separator|header)\b/x;
 	}
 }
 is($silent[0], undef, "COPY's random tables read back equal, or a message names the option");

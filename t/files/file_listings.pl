@@ -59,6 +59,37 @@ for my $how ('without', 'with')
 }
 $fake->command('heal');
 
+# ---- the log of Spark's streaming sink ----
+
+sub log_batch
+{
+	my ($name, @files) = @_;
+	return $lake->put("sink/_spark_metadata/$name",
+		join "\n", 'v1', map {qq({"path":"hdfs://elsewhere/$_.json","size":0,"action":"add"})} @files);
+}
+
+$lake->put("sink/$_.json", '') for qw(part-0 part-lost by-hand a=1/b=1/part-1 a=1/b=1/part-lost a=2/part-2);
+log_batch('9.compact', 'part-0', 'a=1/b=1/part-1');
+log_batch(10, 'a=2/part-2');
+log_batch(11);
+$lake->put("sink/_spark_metadata/$_", 'This file must not be read.') for '.12.tmp', '8', '4.compact';
+my %committed = (
+	'sink' => 'a=1/b=1/part-1.json a=2/part-2.json by-hand.json part-0.json', 'sink/p*' => 'part-0.json',
+	'sink/a=1/b=1' => 'a=1/b=1/part-1.json', 'sin?/a=1/b=1/*.json' => 'a=1/b=1/part-1.json',
+	'sink/part-lost.json' => 'part-lost.json');
+for my $server (qw(lake s3 hdfs))
+{
+	is(files($_, $server), $committed{$_}, "$server: path $_ has the committed files") for sort keys %committed;
+}
+$fake->command('fault denied 999 _spark_metadata');
+like(files('sink', 'hdfs'), qr/^42501 /, 'a log that the role may not read is an error');
+is(files('in/01', $_), '01/a', "$_: other directories need no access to a log") for qw(s3 hdfs);
+$fake->command('heal');
+log_batch(13);
+like(files('sink'), qr/^22P04 .*lacks a batch/, 'a log with a gap is refused');
+$lake->put('sink/_spark_metadata/12', "v2\n");
+like(files('sink'), qr/^22P04 .*version v1.*_spark_metadata.12/, '... and so is another version');
+
 # ---- listings whose pages end at any key ----
 
 my @names = qw(a=1 a=10 a=1-x x x.y _hidden);

@@ -77,7 +77,7 @@ like(rows(), qr/^23502 /, 'NOT NULL is checked');
 $lake->declare('id int, twice int GENERATED ALWAYS AS (2 * id) STORED', "path 'bad', format 'jsonl'");
 like(rows(), qr/^0A000 /, 'a stored generated column is not left NULL');
 
-for ([ 'off', "1,a\n", '1|7|a' ], [ 'off', "1,8,a\n", '1|8|a' ], [ 'on', "name,id\na,1\n", '1|7|a' ],
+for ([ 'off', "1,a\n", '1|7|a' ], [ 'off', "1,7,a\n", '1|7|a' ], [ 'on', "name,id\na,1\n", '1|7|a' ],
 	[ 'match', "id,name\n1,a\n", '1|7|a' ], [ 'on', "id,v,name\n1,,a\n", '1|~|a' ])
 {
 	$lake->put('csv/v=7/part', $_->[1]);
@@ -96,16 +96,16 @@ prunes("SELECT id FROM arrived WHERE $_->[0]", $_->[1])
 $lake->put('books/year=2025/a', qq({"id": 5}\n) x 20);
 prunes('SELECT id FROM arrived WHERE year = 2025', 3);
 $lake->put('books/year=2025/a', qq({"id": 5, "year": 1}\n{"id": 6}\n));
-@warnings = ();
-rows();
-like("@warnings", qr/differs from the partition/, 'a file that mixes both meanings gets a warning');
+like(rows(), qr/^42702 .*differs from the partition.*prefer/, 'a file that mixes both meanings is refused');
 
 # A producer has sent the field only on the second day, which the sample does not reach.
 $lake->put("late/dt=$_/part", qq({"id": $_}\n)) for 1, 3;
 $lake->put('late/dt=2/part', qq({"id": 2, "dt": 2}\n{"id": 4, "dt": 1}\n{"id": 5, "dt": null}\n));
 $lake->declare('id int, dt int', "path 'late', format 'jsonl'");
+like(rows(), qr/^42702 .*prefer 'field'/, 'a field that the sample lacks must not contradict its directory');
+$lake->declare("id int, dt int OPTIONS (prefer 'directory')", "path 'late', format 'jsonl'");
 @warnings = ();
-is(rows(), '1|1 2|2 3|3 4|2 5|2', 'if the sample lacks the field, the directory wins in all files');
+is(rows(), '1|1 2|2 3|3 4|2 5|2', '... unless the option prefer lets the directory win');
 like("@warnings", qr/\AWARNING: +field "dt" differs(?!.*WARNING)/s, '... with one warning');
 prunes("SELECT id FROM arrived WHERE dt $_->[0] ORDER BY 1", $_->[1]) for [ '= 1', 1 ], [ '= 2', 1 ], [ 'IS NULL', 0 ];
 
@@ -121,7 +121,7 @@ for my $with (1, 2)
 }
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
-my @differing;
+my (@differing, $compared);
 for my $round (1 .. 40)
 {
 	for my $file (1 .. 1 + rand 6)
@@ -133,24 +133,26 @@ for my $round (1 .. 40)
 			1 .. rand 3);
 	}
 	$lake->declare('id int, a int, b int', "path 'random$round', format 'jsonl'");
+	next if rows() =~ /^42702 /;
+	$compared++;
 	$db->do('DROP TABLE IF EXISTS whole; CREATE TEMP TABLE whole AS TABLE arrived');
 	push @differing, map { "$round: $_" }
 		grep { rows("SELECT * FROM arrived WHERE $_ ORDER BY 1") ne rows("SELECT * FROM whole WHERE $_ ORDER BY 1") }
 		map { ("a = $_", "b = $_", "a <> $_ AND b = 1") } 0 .. 2;
 }
 is("@differing", '', 'with fields in random files, each predicate selects its rows of the whole table');
+cmp_ok($compared, '>=', 10, '... and many such tables are not refused');
 
 # ---- Hive's transactional tables ----
 
 table('managed', "file text OPTIONS (column ':file')", 'delta_0000001_0000001_0000', 'base_0000002_v0000007');
-@warnings = ();
-rows('SELECT (SELECT count(*) FROM arrived WHERE id > n) FROM generate_series(1, 3) AS n');
-like("@warnings", qr/\AWARNING: .*transactional table of Hive(?!.*WARNING)/s, 'their directories get one warning');
+like(rows($_), qr/^0A000 .*transactional table of Hive/, 'their directories are refused')
+	for undef, "IMPORT FOREIGN SCHEMA m FROM SERVER lake INTO public OPTIONS (path 'managed', format 'jsonl')";
 @warnings = ();
 $lake->declare('id int', "path 'managed/base_0000002_v0000007', format 'jsonl'");
 is(rows() . "@warnings", 2, '... unless the path names the directory');
-table('ordinary', "file text OPTIONS (column ':file')", 'base_2026', 'delta_lake');
-is(ids('true') . "@warnings", '1 2', 'similar names get none');
+table('ordinary', "file text OPTIONS (column ':file')", 'base_2026', 'delta_lake', 'delta_20260101');
+is(ids('true') . "@warnings", '1 2 3', 'similar names are read');
 
 # ---- pruning ----
 
@@ -232,11 +234,7 @@ for ([ 'repeat their directory', undef, undef, 1, 'FR|1' ],
 	unlink $lake->directory . "/repeated/$file" if $file;
 }
 $lake->put('repeated/country=IT/late', qq({"Country": "FR", "id": 3}\n));
-$db->do('SET client_min_messages = warning');
-@warnings = ();
-rows();
-like("@warnings", qr/differs from the partition.*prefer 'field'/s,
-	'a field that differs after the import gets a warning');
+like(rows(), qr/^42702 .*prefer 'field'/, 'a field that differs after the import is refused');
 
 $db->disconnect;
 $t->finish;

@@ -87,24 +87,27 @@ is(read_file('a.json', $nested =~ s/é/\\u00e9/r, '', 'a jsonb, b int[], c place
 	utf8_of('{"x": [1, "é"]}|{{1,2},{3,NULL}}|(x,{})|[true]|"s"|') . "\0\xff|1",
 	'nested values fill jsonb, arrays and composite types');
 $db->do("SET timezone = 'Asia/Jakarta'; SET datestyle = 'ISO, DMY'");
-is(read_file('a.jsonl', qq({"t":"2024-01-02T03:04:05Z"}\n{"t":"2024-01-02 03:04:05"}\n)
+is(read_file('a.jsonl', qq({"t":"2024-01-02T03:04:05Z"}\n{"t":"2024-01-02 10:04:05+07:00"}\n)
 	. qq({"t":"Tue, 02 Jan 2024 04:04:05 +0100"}), '', 't timestamptz'),
-	join("\n", ('2024-01-02 10:04:05+07') x 3), 'a time without a zone is UTC, whatever the session has');
+	join("\n", ('2024-01-02 10:04:05+07') x 3), 'a time with a zone is read in any session');
 $db->do('RESET ALL');
 
 my @moments = map {
 	sprintf('%04d-%02d-%02d', 1 + rand 9999, 1 + rand 12, 1 + rand 28)
 		. ('', map { sprintf '%s%02d:%02d:%02d%s%s', $_, rand 24, rand 60, rand 61,
-			('', '.' . substr rand() . '1234567', 2, 1 + rand 8)[ rand 2 ], ('', 'Z', '+07', '-0330')[ rand 4 ] }
+			('', '.' . substr rand() . '1234567', 2, 1 + rand 8)[ rand 2 ],
+			('', 'Z', '+07', '-0330', '-03:30', '+15:59')[ rand 6 ] }
 			'T', ' ')[ rand 3 ]
 } 1 .. 2000;
 read_file('a.csv', join('', "m\n", map { "$_\n" } @moments, '2024-02-29', '2024-01-01 24:00:00'), '',
 	join ', ', 'm text',
-		map { qq("$_" $_ OPTIONS (column 'm', on_bad_value 'null')) } qw(date timestamp timestamptz timestamptz(1)));
+		map { qq("$_" $_ OPTIONS (column 'm', on_bad_value 'null')) } qw(timestamp timestamptz timestamptz(1)));
 is($lake->outcome(
-	q(SET timezone = 'UTC'; SELECT m FROM arrived WHERE ("date", "timestamp", "timestamptz", "timestamptz(1)")
-	IS DISTINCT FROM (m::date, m::timestamptz::timestamp, m::timestamptz, m::timestamptz(1)))),
-	'', "random dates and times equal those of PostgreSQL's input functions");
+	q(SET timezone = 'UTC'; SELECT m FROM arrived WHERE ("timestamp", "timestamptz", "timestamptz(1)")
+	IS DISTINCT FROM (m::timestamptz::timestamp, m::timestamptz, m::timestamptz(1)))),
+	'', "random times equal those of PostgreSQL's input functions");
+my @days = map { substr $_, 0, 10 } @moments;
+is(read_file('a.csv', join("\n", 'day', @days), '', 'day date'), join("\n", @days), '... and so do random dates');
 like(read_file('a.csv', "day\n$_\n"), qr/^2200[78] /, "$_ is no date")
 	for '2023-02-29', '0000-01-01', '2024-13-01', '2024-01-01T25:00:00';
 

@@ -69,15 +69,15 @@ like(told('EXPLAIN SELECT count(t) FROM arrived'), qr/Parallel Foreign Scan/,
 # ---- quotes ----
 
 my $hive = q(header 'off', delimiter E'\x01', null '\N');
-check("Hive's text keeps its quotes", 'a.csv', qq(1\x01"Live\n2\x01\\N\n3\x0112"\n4\x01"a"\n), $two, $hive,
-	qr/^1\|"Live 2\|~ 3\|12" 4\|"a" WARNING: a quote that may open/);
-check('... without a warning if no field can span lines', 'a.csv', qq(1\x01"Live" now\n2\x0112"\n3\x01"a\n),
+check("Hive's text keeps its quotes", 'a.csv', qq(1\x01"Live\n2\x01\\N\n3\x0112"\n4\x01"a"\n), $two,
+	"$hive, quote ''", '1|"Live 2|~ 3|12" 4|"a"');
+check('... without the option if no field can span lines', 'a.csv', qq(1\x01"Live" now\n2\x0112"\n3\x01"a\n),
 	$two, $hive, '1|"Live" now 2|12" 3|"a');
 check('... also at the ends of fields', 'a.csv', qq(1\x01"a\x01b"\n2\x01"c\x01d\n), "$two, u text", $hive,
 	'1|"a|b" 2|"c|d');
-check('... and in its last line', 'a.csv', qq(1\x01"a), $two, $hive, qr/^1\|"a WARNING: a quote that may open/);
-check('... or warns if they could be those of CSV', 'a.csv', qq(1\x01$_\n), $two, $hive, qr/WARNING: quotes.*quote ''/)
-	for '"a"', '""';
+my $quoting = qr/^22P04 .*the quoting.*quote ''/;
+check('... or is refused if they could be those of CSV', 'a.csv', "1\x01$_", $two, $hive, $quoting)
+	for qq("a"\n), qq(""\n), '"a', qq("Live\n2\x01\\N\n3\x0112"\n4\x01"a"\n);
 check('... unless an option decides', 'a.csv', qq(1\x01"a"\n2\x01"5"" disk"\n), $two, "$hive, quote ''",
 	'1|"a" 2|"5"" disk"');
 check("COPY's CSV with Hive's delimiter and NULL loses its quotes", 'a.csv',
@@ -92,10 +92,18 @@ check('... and lack an added column', 'd=5/a.csv', "1\x01a\n2\x01b\n", "$two, n 
 check('... but not in single records', 'a.csv', "1\n2\x01b\n", $two, $hive, qr/^22P04 .*has 1 field/);
 check('... and a hint names its options', 'a.csv', "1\x01a\n", $two, $_, qr/^22P04 .*For Hive's text/)
 	for '', "header 'off'";
-check('doubtful quotes get a warning', 'a.tsv', $_, $two, "header 'off'", qr/WARNING: quotes.*quote ''/)
+check("COPY's text keeps its control characters", 'a.tsv', '\b\f\n\r\t\v\\\\t\q', 't text',
+	q(header 'off', quote '', escape '\'), '080c0a0d090b5c7471',
+	q{SELECT encode(convert_to(t, 'UTF8'), 'hex') FROM arrived});
+check('doubtful quotes are refused', 'a.tsv', $_, $two, "header 'off'", $quoting)
 	for qq(1\t"a"\n), qq(1\t"a\n2\tb"\n);
-check('... and so does \N', 'a.tsv', "1\t\\N\n", $two, "header 'off'", qr/WARNING.*not read as NULL/);
-check('... and base64', 'a.json', '{"b":"YQ=="}', 'b bytea', '', qr/WARNING.*base64/);
+check('... and so is \N', 'a.tsv', "1\t\\N\n", $two, "header 'off'", qr/^22P04 .*option null '\\N'/);
+check("... unless the option is null '$_->[0]'", 'a.tsv', undef, $two, "header 'off', null '$_->[0]'", $_->[1])
+	for [ '', '1|\N' ], [ '\N', '1|~' ];
+check("... and so is base64 like $_", 'a.json', qq({"b":"$_"}), 'b bytea', "on_bad_value 'null'", qr/^22P02 .*base64/)
+	for 'YQ==', 'AP8A/wD/', 'AP8A_wD', 'AP8A\r\nAQI=';
+check("... but not $_->[0]", 'a.json', qq({"b":"$_->[0]"}), 'b bytea', '', $_->[1])
+	for [ '\\\\x6162', 'ab' ], [ 'a b', 'a b' ], [ 'abcde', 'abcde' ], [ '', '' ];
 check('a given quote may stand in unquoted fields', 'a.csv', qq(id,t\n1,"a, b"\n2,5" disk\n), $two, q(quote '"'),
 	'1|a, b 2|5" disk');
 check('an open quote spoils only its line', 'a.csv', qq(id,t\n1,"open\n2,b\n$_\n4,d\n), $two, "on_bad_value 'null'",
@@ -106,8 +114,8 @@ check('a stray quote does not make rows of the lines of earlier fields', 'a.csv'
 	"on_bad_value 'null'", qr/^~\|~\|~ 2\|b\|c WARNING/);
 check('... nor does a surplus field', 'a.csv', qq(id,t\n1,"a\nb\n",x\n2,b\n), $two, "on_bad_value 'null'",
 	qr/^~\|~ 2\|b WARNING/);
-check("Hive's text with an escape gets the warning of quotes", 'a.csv', qq(1\x01"a"\n), $two, "$hive, escape '\\'",
-	qr/WARNING: quotes/);
+check("Hive's text with an escape has doubtful quotes too", 'a.csv', qq(1\x01"a"\n), $two, "$hive, escape '\\'",
+	$quoting);
 
 # ---- positions ----
 
@@ -120,10 +128,10 @@ check('a value with a line end does not make an older file', 'a.csv', "1\x01a\nb
 	"$two, u text", "$hive, on_bad_value 'null'", qr/^~\|~\|~ ~\|~\|~ 2\|b\|c WARNING/);
 check('... nor does another delimiter', 'a.csv', "2\tc\n3\te\n", 'id text, t text, u text', $hive,
 	qr/^22P04 .*has 1 field/);
-check("a field that replaces a partition's value gets a warning", 'd=5/a.csv', "1\x01a\x019\n", "$two, d int",
-	$hive, qr/^1\|a\|9 WARNING.*by its position/);
+check("a field that replaces a partition's value is refused", 'd=5/a.csv', "1\x01a\x019\n", "$two, d int",
+	$hive, qr/^42702 .*by its position/);
 check('... also after an equal one', 'd=5/a.csv', "1\x01a\x015\n2\x01b\x019\n", "$two, d int", $hive,
-	qr/^1\|a\|5 2\|b\|9 WARNING.*by its position/);
+	qr/^42702 .*by its position/);
 check('... unless it is equal', 'd=5/a.csv', "1\x01a\x015\n", "$two, d int", $hive, '1|a|5');
 
 # ---- JSON ----
@@ -142,17 +150,17 @@ $db->do("SET timezone = 'Asia/Jakarta'; CREATE TYPE stay AS (day date, gone int,
 check("$_->[1] as $_->[0]", 'a.csv', qq(v\n"$_->[1]"\n), "v $_->[0]", '', $_->[2]) for
 	[ 'timestamp', '2026-01-01T10:00:00+07:00', '2026-01-01 03:00:00' ],
 	[ 'date', '2026-01-01T00:00:00+07', '2026-01-01' ],
-	[ 'date', '2026-01-01T23:30:00', qr/^\W?2026-01-01\W* WARNING.*time of day/ ],
-	[ 'date[]', '{2026-01-01 10:00}', qr/^\W?2026-01-01\W* WARNING.*time of day/ ],
+	[ 'date', '2026-01-01T23:30:00', qr/^22007 .*time of day/ ],
+	[ 'date[]', '{2026-01-01 10:00}', qr/^22007 .*time of day/ ],
 	[ 'tsrange', '[2026-01-01 10:00+07,)', qr/^22007 .*time zone/ ], [ 'time', '10:00+07', qr/^22007 .*time zone/ ],
-	[ 'time', '2026-01-01 10:00', qr/^10:00:00 WARNING.*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
+	[ 'time', '2026-01-01 10:00', qr/^22007 .*has a date/ ], [ 'time', '1:00 PM', '13:00:00' ],
 	[ 'bigint', '3.17101E+15', qr/^22P02 .*rounded/ ], [ 'bigint', '1E+15', qr/^22P02 .*rounded/ ],
 	[ 'bigint', '1.0E11', '100000000000' ],
 	[ 'bigint', '1.2346e+09', qr/^22P02 .*rounded/ ], [ 'bigint', '1.25e+08', '125000000' ],
 	[ 'bigint', '1.23457e+09', qr/^22P02 .*rounded/ ], [ 'time', '100000+07', qr/^22007 .*time zone/ ],
 	[ 'time', '10:00 Etc/UTC', '10:00:00' ], [ 'timestamp[]', '{20260101T100000+07}', qr/^22007 .*time zone/ ],
-	[ 'date[]', '{""Jan 1, 2026 10:00""}', qr/^\W?2026-01-01\W* WARNING.*time of day/ ],
-	[ 'stay', '(2026-01-01 10:00,)', qr/^\W?2026-01-01\W* WARNING.*time of day/ ],
+	[ 'date[]', '{""Jan 1, 2026 10:00""}', qr/^22007 .*time of day/ ],
+	[ 'stay', '(2026-01-01 10:00,)', qr/^22007 .*time of day/ ],
 	[ 'stay[]', '{""(,2026-01-01 10:00+07)""}', qr/^22007 .*time zone/ ],
 	[ 'stay', '(2026-01-01,2026-01-01 10:00 AD)', '(2026-01-01,"2026-01-01 10:00:00")' ];
 

@@ -1,4 +1,4 @@
-# duckdb.pl - the pipe of docs/guide/loading.md loads Parquet with its NULLs and empty strings, or loads nothing.
+# duckdb.pl - the pipes of docs/guide/loading.md load Parquet and ORC with each value as it was, or load nothing.
 use strict;
 use warnings;
 
@@ -30,7 +30,8 @@ sub write_parquet
 	return system('duckdb', '-c', "COPY ($query) TO '$directory/in/$name.parquet'") == 0 || die "no $name.parquet\n";
 }
 
-my ($pipe) = text_of("$FindBin::RealBin/../../docs/guide/loading.md") =~ /^## Loading Parquet.*?^```sh\n(.*?)^```/ms;
+my ($pipe, $orc_script) = text_of("$FindBin::RealBin/../../docs/guide/loading.md")
+	=~ /^## Loading Parquet.*?^```sh\n(.*?)^```.*?^```python\n(.*?)^```/ms;
 
 # Runs the manual's commands, and returns whether they succeeded.
 sub load { return system('sh', '-c', "cd '$directory' && exec > log 2>&1\n$pipe") == 0 }
@@ -61,6 +62,31 @@ my $values = join ', ', map { '(' . join(', ', map { defined ? "'$_'" : 'NULL' }
 write_parquet('a', "SELECT umur::int AS umur, nama, id FROM (VALUES $values) AS v(id, nama, umur)");
 ok(load(), 'a whole file is loaded') or diag(text_of("$directory/log"));
 is_deeply($db->selectall_arrayref('SELECT * FROM person ORDER BY id'), \@rows, '... with each value as it was');
+
+# Replaces the files with those that Python's statements write.
+sub write_arrow
+{
+	my ($statements) = @_;
+	unlink glob "$directory/in/*";
+	return system($python, '-c', "import os, pyarrow as pa\nfrom pyarrow import orc, parquet\nos.chdir('$directory')\n"
+			. $statements) == 0 || die "pyarrow has failed\n";
+}
+
+# Spark and Hive write an instant to Parquet as INT96.
+$db->do('DROP FOREIGN TABLE person; CREATE TABLE person (id text, nama text, umur timestamptz)');
+local $ENV{PGTZ} = 'Asia/Jakarta';
+my $arrow = q{t = pa.table({'id': ['a', 'b'], 'nama': ['', None], 'umur': pa.array([0, None], pa.timestamp('s'))})};
+my $instants = 'DELETE FROM person RETURNING id, nama, extract(epoch FROM umur)::int';
+my @instants = ([ 'a', '', 0 ], [ 'b', undef, undef ]);
+write_arrow("$arrow; parquet.write_table(t, 'in/a.parquet', use_deprecated_int96_timestamps=True, store_schema=False)");
+load();
+is_deeply($db->selectall_arrayref($instants), \@instants, "Parquet's instants do not depend on the session's zone");
+
+write_arrow("$arrow; orc.write_table(t, 'in/a.orc')");
+local $ENV{ORC_SCRIPT} = $orc_script;
+$pipe =~ s/PROGRAM '.*' CSV/PROGRAM '$python -c "\$ORC_SCRIPT"' CSV/;
+ok(load(), 'ORC is loaded') or diag(text_of("$directory/log"));
+is_deeply($db->selectall_arrayref($instants), \@instants, '... with each value as it was');
 
 $db->disconnect;
 $t->finish;

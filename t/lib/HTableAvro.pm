@@ -129,10 +129,11 @@ sub check_random
 		my @rows = map { '(' . encode_utf8(join ', ', @$_[ 2 .. $#$_ ], $_->[1]) . ')' } @{ $case->{rows} };
 		my $expected = $self->answer('VALUES ' . join ', ', @rows);
 		$self->{db}->do("DROP FOREIGN TABLE IF EXISTS t;"
-			. " IMPORT FOREIGN SCHEMA t FROM SERVER lake INTO public OPTIONS (path '$case->{path}')");
+			. " IMPORT FOREIGN SCHEMA t FROM SERVER lake INTO public"
+			. " OPTIONS (path '$case->{path}', union_branch 'unnamed')");
 		my $good = is($self->answer("SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute"
 			. " WHERE attrelid = 't'::regclass AND attname ~ '^f[0-9]' ORDER BY attnum"),
-			join("\n", map { "$_->[0]|$_->[1]{column}" } @fields),
+			join("\n", map { "$_->[0]|" . $_->[1]{column} =~ s/^numeric\K.*//r } @fields),
 			"$case->{path}: each field gets the type that suits it");
 		$self->{db}->do("ALTER FOREIGN TABLE t ADD whole jsonb OPTIONS (column ':record')");
 		$good &= is_deeply([ split /\n/,

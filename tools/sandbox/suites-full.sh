@@ -40,7 +40,7 @@ clients          servers              applications of SQLAlchemy and Django
 django           servers              the backend of clients/django, installed by pip, with the oldest and the newest Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
 records          servers              t/full/records.pl on cells that fastavro and Google's Protobuf library write
-duckdb           servers              t/full/duckdb.pl on Parquet files that DuckDB pipes into COPY
+duckdb           servers              t/full/duckdb.pl on Parquet and ORC files that are piped into COPY
 spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
 scale_out        servers              examples/scale-out on three PostgreSQL servers, by postgres_fdw and Spark
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved

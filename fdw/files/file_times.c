@@ -1,0 +1,468 @@
+/*
+ * file_times.c
+ *		Converts the text of dates and times to Datums, also within arrays, ranges and composite values.
+ *
+ * PostgreSQL's input functions accept much that they then read in another sense than its writer's.  A text is refused
+ * if its value would depend on the session's time zone or on an unknown order, or if the type drops a part of it.
+ */
+#include "file_values.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+
+#define DROPPED_PART_HINT \
+	"Declare the column with a type that keeps it, such as timestamptz, and cast it in the query."
+
+/* ---- dates ---- */
+
+static bool
+report_number_without_unit(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	return htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
+							  type->base == TIMETZOID || type->base == INTERVALOID ?
+							  "Declare the column as numeric, and convert it in the query." :
+							  "Give the column a format such as 'epoch_seconds' or 'epoch_microseconds', or declare "
+							  "it as numeric, and convert it in the query, for example by to_timestamp.",
+							  bad);
+}
+
+/* pandas appends ".0" to the integers of a column with gaps. */
+bool
+htable_unix_time_to_datum(const HtableFileType *type, rc_bytes text, Datum *value, HtableBadValue *bad)
+{
+	const char *finer = htable_codec_finer_unit(type->unix_time);
+
+	if (text.len > 2 && memcmp(text.data + text.len - 2, ".0", 2) == 0)
+		text.len -= 2;
+	if (!type->unix_time->decode(type->unix_time, (const char *) text.data, text.len, value, bad))
+		return false;
+	if (finer != NULL && htable_value_suggests_finer_unit(type->unix_time, *value))
+		return htable_refuse_text(type, text, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE, "is a time after the year 9999",
+								  psprintf("If it counts %s, give the column the format 'epoch_%s'.", finer, finer),
+								  bad);
+	return htable_codec_check_domain(type->codec, *value, bad);
+}
+
+static bool
+is_date_separator(rc_bytes text, Size offset)
+{
+	return offset < text.len && text.data[offset] != '\0' && strchr("/.- ", text.data[offset]) != NULL;
+}
+
+/* Returns whether the text has a year of at least four digits that is no part of a time. */
+static bool
+has_four_digit_year(rc_bytes text)
+{
+	for (Size i = 0; i < text.len; i += Max(count_digits_at(text, i), 1))
+	{
+		bool		follows_time = i > 0 && strchr(".+-", text.data[i - 1]) != NULL &&
+			memchr(text.data, ':', i) != NULL;
+
+		if (count_digits_at(text, i) >= 4 && !follows_time)
+			return true;
+	}
+	return false;
+}
+
+Size
+htable_third_date_field(rc_bytes text, Size offset)
+{
+	for (int i = 0; i < 2; i++)
+	{
+		Size		digits = count_digits_at(text, offset);
+
+		if (digits < 1 || digits > 2 || !is_date_separator(text, offset + digits))
+			return 0;
+		offset += digits + 1;
+	}
+	return count_digits_at(text, offset) > 0 ? offset : 0;
+}
+
+static bool
+report_year_too_short(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	return htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits",
+							  "Declare the column as text, and use to_date or to_timestamp.", bad);
+}
+
+/* Rejects the text of an array, range or composite value if a date in it does not begin with its year. */
+static bool
+check_nested_dates_year_first(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	for (Size i = 0; i + 1 < text.len; i++)
+	{
+		if (strchr("{[(,\"", text.data[i]) == NULL)
+			continue;
+		while (i + 1 < text.len && is_blank(text.data[i + 1]))
+			i++;
+		if (htable_third_date_field(text, i + 1) > 0)
+			return htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
+									  "has a date that does not begin with a year of four digits", NULL, bad);
+	}
+	return true;
+}
+
+/*
+ * Rewrites a date such as 01/02/2024 with its year first, according to the option "date_order".  The input function is
+ * always run with year-month-day order.
+ */
+static bool
+rewrite_date_year_first(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
+{
+	Size		first = count_digits_at(*text, 0);
+	Size		second = count_digits_at(*text, first + 1);
+	Size		year_at = htable_third_date_field(*text, 0);
+	const char *data = (const char *) text->data;
+	bool		day_first = type->options->date_order == HTABLE_DATES_DMY;
+
+	if (text->len > MAXDATELEN)
+		return htable_refuse_text(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is too long", NULL, bad);
+	if (is_unsigned_decimal(*text) && !(first == 8 && text->len == 8))
+		return report_number_without_unit(type, *text, bad);
+	for (Size i = 0; i < text->len && year_at == 0; i++)
+	{
+		if (isdigit(text->data[i]))
+			return has_four_digit_year(*text) || report_year_too_short(type, *text, bad);
+	}
+	if (year_at == 0)
+		return true;
+	if (count_digits_at(*text, year_at) != 4)
+		return report_year_too_short(type, *text, bad);
+	if (type->options->date_order == HTABLE_DATES_YMD)
+		return htable_refuse_text(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
+								  "Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
+	*text = htable_text_bytes(psprintf("%.4s-%.*s-%.*s%.*s", data + year_at,
+									   (int) (day_first ? second : first), day_first ? data + first + 1 : data,
+									   (int) (day_first ? first : second), day_first ? data : data + first + 1,
+									   (int) (text->len - year_at - 4), data + year_at + 4));
+	return true;
+}
+
+/* ---- the fast path ---- */
+
+/*
+ * Returns the number in the `digits` digits at `offset`, which must follow `separator` unless `offset` is 0.  Returns
+ * -1 if there is no such number.  The caller checks what follows it.
+ */
+static inline int
+parse_fixed_digits_at(rc_bytes text, Size offset, Size digits, char separator)
+{
+	int			number = 0;
+
+	if (offset + digits > text.len || (offset > 0 && text.data[offset - 1] != separator))
+		return -1;
+	for (Size i = offset; i < offset + digits; i++)
+	{
+		if (text.data[i] < '0' || text.data[i] > '9')
+			return -1;
+		number = number * 10 + (text.data[i] - '0');
+	}
+	return number;
+}
+
+/*
+ * Parses "HH:MM:SS[.ffffff]" after a date, and sets *rest to what follows.  Returns microseconds since midnight, or -1
+ * for any other text.
+ */
+static int64
+parse_iso_time(rc_bytes text, rc_bytes *rest)
+{
+	int			hour = parse_fixed_digits_at(text, 11, 2, text.data[10] == 'T' ? 'T' : ' ');
+	int			minute = parse_fixed_digits_at(text, 14, 2, ':');
+	int			second = parse_fixed_digits_at(text, 17, 2, ':');
+	Size		digits = text.len > 19 && text.data[19] == '.' ? count_digits_at(text, 20) : 0;
+	int			fraction = digits > 0 && digits <= 6 ? parse_fixed_digits_at(text, 20, digits, '.') : 0;
+
+	if (hour < 0 || hour >= HOURS_PER_DAY || minute < 0 || minute >= MINS_PER_HOUR || second < 0 ||
+		second >= SECS_PER_MINUTE || digits > 6)
+		return -1;
+	*rest = text_from(text, digits > 0 ? 20 + digits : 19);
+	for (; digits < 6; digits++)
+		fraction *= 10;
+	return hour * USECS_PER_HOUR + minute * USECS_PER_MINUTE + second * USECS_PER_SEC + fraction;
+}
+
+/* Parses "Z", "+HH" or "+HH:MM" into minutes east of UTC.  Returns false for any other text. */
+static bool
+parse_iso_zone(rc_bytes zone, int *east)
+{
+	bool		is_west = zone.data[0] == '-';
+	int			hours = parse_fixed_digits_at(zone, 1, 2, is_west ? '-' : '+');
+	int			minutes = zone.len == 3 ? 0 : zone.len == 6 ? parse_fixed_digits_at(zone, 4, 2, ':') : -1;
+
+	if (hours < 0 || hours > MAX_TZDISP_HOUR || minutes < 0 || minutes >= MINS_PER_HOUR)
+		return zone.len == 1 && zone.data[0] == 'Z';
+	*east = (hours * MINS_PER_HOUR + minutes) * (is_west ? -1 : 1);
+	return true;
+}
+
+/*
+ * Reads a valid ISO 8601 date or timestamp that needs no check; returns false for other text.  The input functions of
+ * these types take longer than all the rest of a record.
+ */
+static bool
+parse_iso_date(const HtableFileType *type, rc_bytes text, Datum *value)
+{
+	int			year = parse_fixed_digits_at(text, 0, 4, '\0');
+	int			month = parse_fixed_digits_at(text, 5, 2, '-');
+	int			day = parse_fixed_digits_at(text, 8, 2, '-');
+	rc_bytes	zone = {NULL, 0};
+	int			east = 0;
+	int64		time;
+	int			days;
+
+	if (year < 1 || month < 1 || month > MONTHS_PER_YEAR || day < 1 || day > day_tab[isleap(year)][month - 1] ||
+		type->base_typmod >= 0)
+		return false;
+	if ((time = text.len == 10 ? 0 : parse_iso_time(text, &zone)) < 0 || (time > 0 && type->base == DATEOID))
+		return false;
+	if (zone.len == 0 ? !type->assumes_utc :
+		!parse_iso_zone(zone, &east) || (type->is_inferred && type->base == TIMESTAMPOID))
+		return false;
+	days = date2j(year, month, day) - POSTGRES_EPOCH_JDATE;
+	*value = type->base == DATEOID ? DateADTGetDatum(days) :
+		TimestampGetDatum(days * USECS_PER_DAY + time - east * USECS_PER_MINUTE);
+	return true;
+}
+
+/* ---- times of day and zones ---- */
+
+static bool
+begins_with_word(rc_bytes text, const char *word)
+{
+	Size		len = strlen(word);
+
+	return text.len >= len && pg_strncasecmp((const char *) text.data, word, len) == 0 &&
+		(text.len == len || !isalpha(text.data[len]));
+}
+
+/*
+ * Returns what follows a text's time of day, which is its zone if it has one.  Sets *is_rounded if the time is more
+ * precise than a microsecond.
+ */
+static rc_bytes
+text_after_time_of_day(rc_bytes text, bool *is_rounded)
+{
+	const uint8 *colon = memchr(text.data, ':', text.len);
+	Size		at = colon != NULL ? colon - text.data : text.len;
+
+	while (at < text.len && (text.data[at] == ':' || text.data[at] == '.'))
+	{
+		Size		end = at + 1 + count_digits_at(text, at + 1);
+
+		for (at += 1 + MAX_TIMESTAMP_PRECISION; at < end; at++)
+			*is_rounded |= text.data[at] != '0';
+		at = end;
+	}
+	text = trim_blanks(text_from(text, at));
+	return begins_with_word(text, "AM") || begins_with_word(text, "PM") ? trim_blanks(text_from(text, 2)) : text;
+}
+
+static bool
+begins_with_utc(rc_bytes zone)
+{
+	return begins_with_word(zone, "UTC") || begins_with_word(zone, "GMT");
+}
+
+/* Returns whether a zone is like GMT+8, which is east of Greenwich for its writer, but west for PostgreSQL. */
+static bool
+has_ambiguous_sign(rc_bytes zone)
+{
+	Size		at = strlen("GMT");
+
+	if (!begins_with_utc(zone))
+		return false;
+	while (at < zone.len && strchr("+-0:", zone.data[at]) != NULL)
+		at++;
+	return count_digits_at(zone, at) > 0;
+}
+
+Oid
+htable_type_of_time_text(rc_bytes text)
+{
+	bool		is_rounded = false;
+	rc_bytes	zone = text_after_time_of_day(text, &is_rounded);
+
+	if (is_rounded || has_ambiguous_sign(zone))
+		return TEXTOID;
+	if (zone.len == 0)
+		return TIMESTAMPOID;
+	return zone.data[0] == '+' || zone.data[0] == '-' || begins_with_word(zone, "Z") || begins_with_utc(zone) ||
+		memchr(zone.data, '/', zone.len) != NULL ? TIMESTAMPTZOID : TEXTOID;
+}
+
+/* Returns whether COPY would read another value from a valid text, because it lacks a zone. */
+static bool
+depends_on_session_zone(const HtableFileType *type, rc_bytes text)
+{
+	bool		is_time = type->base == TIMETZOID;
+	Datum		in_utc;
+	Datum		in_session;
+
+	if (type->assumes_utc || htable_type_of_time_text(text) == TIMESTAMPTZOID ||
+		!type->codec->decode(type->codec, (const char *) text.data, text.len, &in_utc, &(HtableBadValue) {0}))
+		return false;
+	in_session = DirectFunctionCall3(is_time ? timetz_in : timestamptz_in,
+									 CStringGetDatum(pnstrdup((const char *) text.data, text.len)),
+									 ObjectIdGetDatum(InvalidOid), Int32GetDatum(type->base_typmod));
+	return is_time ? DatumGetTimeTzADTP(in_session)->zone != DatumGetTimeTzADTP(in_utc)->zone :
+		DatumGetTimestampTz(in_session) != DatumGetTimestampTz(in_utc);
+}
+
+/* Returns whether the text of a time or a timestamp has a zone other than UTC. */
+static bool
+has_non_utc_time_zone(const HtableFileType *type, rc_bytes text)
+{
+	HtableBadValue ignored;
+	Datum		with;
+	Datum		without;
+
+	if (!type->with_zone->decode(type->with_zone, (const char *) text.data, text.len, &with, &ignored))
+		return false;
+	if (type->base == TIMEOID)
+		return DatumGetTimeTzADTP(with)->zone != 0;
+	return type->codec->decode(type->codec, (const char *) text.data, text.len, &without, &ignored) &&
+		DatumGetTimestamp(without) != DatumGetTimestampTz(with);
+}
+
+/*
+ * Returns "has a date" or "has a time of day" if the type's input function silently drops that part of a valid text.
+ * Otherwise returns NULL.
+ */
+static const char *
+datetime_part_dropped_by_type(const HtableFileType *type, rc_bytes text)
+{
+	char		work[MAXDATELEN + MAXDATEFIELDS];
+	char	   *field[MAXDATEFIELDS];
+	int			ftype[MAXDATEFIELDS];
+	int			n;
+	int			dtype;
+	int			zone;
+	struct pg_tm tm;
+	fsec_t		fsec;
+
+	if (type->base == TIMESTAMPOID || type->base == TIMESTAMPTZOID || type->base == INTERVALOID ||
+		ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype,
+					  MAXDATEFIELDS, &n) != 0 || n < 2)
+		return NULL;
+	if (type->base == DATEOID)
+		return compat_decode_date_time(field, ftype, n, &dtype, &tm, &fsec, &zone) == 0 && dtype == DTK_DATE &&
+			(tm.tm_hour != 0 || tm.tm_min != 0 || tm.tm_sec != 0 || fsec != 0) ? "has a time of day" : NULL;
+	return ftype[0] == DTK_DATE ? "has a date" : NULL;
+}
+
+/*
+ * Raises an error for a valid date or time that the column would read in another sense than its writer's.  That is a
+ * fault of the declaration, and on_bad_value would discard all values.
+ */
+static void
+refuse_changed_time(const HtableFileType *type, rc_bytes text)
+{
+	const char *why;
+
+	if (type->base != DATEOID && has_ambiguous_sign(text_after_time_of_day(text, &(bool) {false})))
+		htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
+						   "has a time zone whose sign PostgreSQL would reverse",
+						   "Declare the column as text, and remove GMT or UTC before a cast.", NULL);
+	if (depends_on_session_zone(type, text))
+		htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
+						   "has no time zone, and that of the session is not UTC",
+						   "Declare the column without time zone, and use AT TIME ZONE in the query. "
+						   "If the file's times are in UTC, you can also set the parameter timezone to UTC.", NULL);
+	if ((why = datetime_part_dropped_by_type(type, text)) != NULL)
+		htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT, why, DROPPED_PART_HINT, NULL);
+}
+
+/* ---- whole values ---- */
+
+/*
+ * Copies the next element of an array, range or composite literal to `out`, unquoted, and returns it.  Advances *at
+ * past the element's separator.
+ */
+static rc_bytes
+unquote_next_literal_element(rc_bytes text, Size *at, const char *separators, uint8 *out)
+{
+	Size		len = 0;
+
+	for (bool quoted = false; *at < text.len && (quoted || strchr(separators, text.data[*at]) == NULL); (*at)++)
+	{
+		uint8		c = text.data[*at];
+
+		if (*at + 1 < text.len && (c == '\\' || (quoted && c == '"' && text.data[*at + 1] == '"')))
+			out[len++] = text.data[++*at];
+		else if (c == '"')
+			quoted = !quoted;
+		else
+			out[len++] = c;
+	}
+	(*at)++;
+	return trim_blanks((rc_bytes) {out, len});
+}
+
+/* Checks a valid date or time, or each one in an array, range or composite value. */
+static bool
+check_all_times(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+{
+	bool		is_composite = type->kind == HTABLE_FILE_COMPOSITE;
+	const char *separators = is_composite ? ",)" : type->kind == HTABLE_FILE_ARRAY ? "{}," : "{}[](),";
+	uint8	   *element_buffer;
+	Size		at = is_composite;
+
+	if (type->with_zone != NULL && has_non_utc_time_zone(type, text))
+		return htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a time zone", DROPPED_PART_HINT,
+								  bad);
+	if (type->parts == NULL)
+	{
+		refuse_changed_time(type, text);
+		return true;
+	}
+	element_buffer = palloc(text.len);
+	/* Skip an array's optional bounds, such as "[1:3]=". */
+	if (type->kind == HTABLE_FILE_ARRAY)
+		unquote_next_literal_element(text, &at, "{", element_buffer);
+	for (int i = 0; at < text.len && (!is_composite || i < type->desc->natts); i += is_composite)
+	{
+		rc_bytes	part = type->parts[i] != NULL ?
+			unquote_next_literal_element(text, &at, separators, element_buffer) : (rc_bytes) {NULL, 0};
+
+		if (part.len > 0 && type->parts[i]->has_times && !check_all_times(type->parts[i], part, bad))
+			return false;
+	}
+	return true;
+}
+
+static bool
+normalize_time_text(const HtableFileType *type, rc_bytes *text, HtableTextOrigin spelling, HtableBadValue *bad)
+{
+	Oid			written;
+
+	if (type->parts != NULL)
+		return check_nested_dates_year_first(type, *text, bad);
+	if (spelling == HTABLE_SPELLED_AS_NUMBER || (type->kind != HTABLE_FILE_DATE && is_unsigned_decimal(*text)))
+		return report_number_without_unit(type, *text, bad);
+	if (type->kind != HTABLE_FILE_DATE)
+		return true;
+	if (type->is_inferred && (written = htable_type_of_time_text(*text)) != TIMESTAMPOID && written != type->base)
+		return htable_refuse_text(type, *text, ERRCODE_INVALID_DATETIME_FORMAT,
+								  "has a time zone or digits that the type does not keep",
+								  HTABLE_INFERRED_COLUMN_HINT, bad);
+	return spelling != HTABLE_SPELLED_FREELY || rewrite_date_year_first(type, text, bad);
+}
+
+bool
+htable_times_to_datum(const HtableFileType *type, rc_bytes text, HtableTextOrigin spelling, Datum *value,
+					  HtableBadValue *bad)
+{
+	if (type->kind == HTABLE_FILE_DATE && parse_iso_date(type, text, value))
+		return htable_codec_check_domain(type->codec, *value, bad);
+	if (!normalize_time_text(type, &text, spelling, bad))
+		return false;
+	if (type->base != TIMESTAMPOID)
+		return type->codec->decode(type->codec, (const char *) text.data, text.len, value, bad) &&
+			check_all_times(type, text, bad);
+	/* timestamp_in would ignore a time zone, so parse the text as timestamptz, which converts it to UTC. */
+	if (!type->with_zone->decode(type->with_zone, (const char *) text.data, text.len, value, bad))
+		return false;
+	refuse_changed_time(type, text);
+	return htable_codec_check_domain(type->codec, *value, bad);
+}
