@@ -258,23 +258,27 @@ text_after_time_of_day(rc_bytes text, bool *is_rounded)
 	return begins_with_word(text, "AM") || begins_with_word(text, "PM") ? trim_blanks(text_from(text, 2)) : text;
 }
 
+/*
+ * Returns whether a text has a zone like GMT+8, which is east of Greenwich for its writer, but west for PostgreSQL.
+ * Etc/GMT+8 means the latter, and 1-Jul-2024 and Jul-1-2024 are dates.
+ */
 static bool
-begins_with_utc(rc_bytes zone)
+has_ambiguous_sign(rc_bytes text)
 {
-	return begins_with_word(zone, "UTC") || begins_with_word(zone, "GMT");
-}
+	for (Size i = 0, letters = 0; i < text.len; letters = isalpha(text.data[i++]) ? letters + 1 : 0)
+	{
+		Size		end = i + 1;
+		bool		is_zero = true;
 
-/* Returns whether a zone is like GMT+8, which is east of Greenwich for its writer, but west for PostgreSQL. */
-static bool
-has_ambiguous_sign(rc_bytes zone)
-{
-	Size		at = strlen("GMT");
-
-	if (!begins_with_utc(zone))
-		return false;
-	while (at < zone.len && strchr("+-0:", zone.data[at]) != NULL)
-		at++;
-	return count_digits_at(zone, at) > 0;
+		if (letters < strlen("GMT") || (text.data[i] != '+' && text.data[i] != '-') ||
+			(i > letters && strchr("/-", text.data[i - letters - 1]) != NULL))
+			continue;
+		for (; end < text.len && (isdigit(text.data[end]) || text.data[end] == ':'); end++)
+			is_zero &= text.data[end] == '0' || text.data[end] == ':';
+		if (!is_zero && (end == text.len || text.data[end] != '-'))
+			return true;
+	}
+	return false;
 }
 
 Oid
@@ -287,26 +291,9 @@ htable_type_of_time_text(rc_bytes text)
 		return TEXTOID;
 	if (zone.len == 0)
 		return TIMESTAMPOID;
-	return zone.data[0] == '+' || zone.data[0] == '-' || begins_with_word(zone, "Z") || begins_with_utc(zone) ||
+	return zone.data[0] == '+' || zone.data[0] == '-' || begins_with_word(zone, "Z") ||
+		begins_with_word(zone, "UTC") || begins_with_word(zone, "GMT") ||
 		memchr(zone.data, '/', zone.len) != NULL ? TIMESTAMPTZOID : TEXTOID;
-}
-
-/* Returns whether COPY would read another value from a valid text, because it lacks a zone. */
-static bool
-depends_on_session_zone(const HtableFileType *type, rc_bytes text)
-{
-	bool		is_time = type->base == TIMETZOID;
-	Datum		in_utc;
-	Datum		in_session;
-
-	if (type->assumes_utc || htable_type_of_time_text(text) == TIMESTAMPTZOID ||
-		!type->codec->decode(type->codec, (const char *) text.data, text.len, &in_utc, &(HtableBadValue) {0}))
-		return false;
-	in_session = DirectFunctionCall3(is_time ? timetz_in : timestamptz_in,
-									 CStringGetDatum(pnstrdup((const char *) text.data, text.len)),
-									 ObjectIdGetDatum(InvalidOid), Int32GetDatum(type->base_typmod));
-	return is_time ? DatumGetTimeTzADTP(in_session)->zone != DatumGetTimeTzADTP(in_utc)->zone :
-		DatumGetTimestampTz(in_session) != DatumGetTimestampTz(in_utc);
 }
 
 /* Returns whether the text of a time or a timestamp has a zone other than UTC. */
@@ -325,6 +312,43 @@ has_non_utc_time_zone(const HtableFileType *type, rc_bytes text)
 		DatumGetTimestamp(without) != DatumGetTimestampTz(with);
 }
 
+/* The fields of a date or time, as PostgreSQL's parser finds them. */
+typedef struct TimeFields
+{
+	char		work[MAXDATELEN + MAXDATEFIELDS];
+	char	   *texts[MAXDATEFIELDS];
+	int			kinds[MAXDATEFIELDS];
+	int			n;
+	struct pg_tm tm;
+	fsec_t		fsec;
+} TimeFields;
+
+static bool
+split_time(const char *prefix, rc_bytes text, TimeFields *fields)
+{
+	return ParseDateTime(psprintf("%s%.*s", prefix, (int) text.len, text.data), fields->work, sizeof(fields->work),
+						 fields->texts, fields->kinds, MAXDATEFIELDS, &fields->n) == 0;
+}
+
+/* Fails for special values such as infinity.  Without a place for the zone, it also fails for a text that has one. */
+static bool
+decode_time(TimeFields *fields, int *zone)
+{
+	int			kind;
+
+	return compat_decode_date_time(fields->texts, fields->kinds, fields->n, &kind, &fields->tm, &fields->fsec,
+								   zone) == 0 && kind == DTK_DATE;
+}
+
+static bool
+lacks_zone(const HtableFileType *type, rc_bytes text)
+{
+	TimeFields	fields;
+
+	return htable_type_of_time_text(text) != TIMESTAMPTZOID &&
+		split_time(type->base == TIMETZOID ? "2000-01-01 " : "", text, &fields) && decode_time(&fields, NULL);
+}
+
 /*
  * Returns "has a date" or "has a time of day" if the type's input function silently drops that part of a valid text.
  * Otherwise returns NULL.
@@ -332,23 +356,16 @@ has_non_utc_time_zone(const HtableFileType *type, rc_bytes text)
 static const char *
 datetime_part_dropped_by_type(const HtableFileType *type, rc_bytes text)
 {
-	char		work[MAXDATELEN + MAXDATEFIELDS];
-	char	   *field[MAXDATEFIELDS];
-	int			ftype[MAXDATEFIELDS];
-	int			n;
-	int			dtype;
-	int			zone;
-	struct pg_tm tm;
-	fsec_t		fsec;
+	TimeFields	fields;
 
-	if (type->base == TIMESTAMPOID || type->base == TIMESTAMPTZOID || type->base == INTERVALOID ||
-		ParseDateTime(pnstrdup((const char *) text.data, text.len), work, sizeof(work), field, ftype,
-					  MAXDATEFIELDS, &n) != 0 || n < 2)
+	if ((type->base != DATEOID && type->base != TIMEOID && type->base != TIMETZOID) ||
+		!split_time("", text, &fields) || fields.n < 2)
 		return NULL;
-	if (type->base == DATEOID)
-		return compat_decode_date_time(field, ftype, n, &dtype, &tm, &fsec, &zone) == 0 && dtype == DTK_DATE &&
-			(tm.tm_hour != 0 || tm.tm_min != 0 || tm.tm_sec != 0 || fsec != 0) ? "has a time of day" : NULL;
-	return ftype[0] == DTK_DATE ? "has a date" : NULL;
+	if (type->base != DATEOID)
+		return fields.kinds[0] == DTK_DATE ? "has a date" : NULL;
+	return decode_time(&fields, &(int) {0}) &&
+		(fields.tm.tm_hour != 0 || fields.tm.tm_min != 0 || fields.tm.tm_sec != 0 || fields.fsec != 0) ?
+		"has a time of day" : NULL;
 }
 
 /*
@@ -360,11 +377,11 @@ refuse_changed_time(const HtableFileType *type, rc_bytes text)
 {
 	const char *why;
 
-	if (type->base != DATEOID && has_ambiguous_sign(text_after_time_of_day(text, &(bool) {false})))
+	if (type->base != DATEOID && has_ambiguous_sign(text))
 		htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
 						   "has a time zone whose sign PostgreSQL would reverse",
-						   "Declare the column as text, and remove GMT or UTC before a cast.", NULL);
-	if (depends_on_session_zone(type, text))
+						   "Declare the column as text, and remove the zone's name before a cast.", NULL);
+	if (!type->assumes_utc && lacks_zone(type, text))
 		htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
 						   "has no time zone, and that of the session is not UTC",
 						   "Declare the column without time zone, and use AT TIME ZONE in the query. "

@@ -59,8 +59,11 @@ compare_field_with_partition(const HtableFileReadState *read, int index, const H
 
 void
 htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *storage, const HtableFileEntry *file,
-							   int max_records, HtablePartitionField *found)
+							   int64 max_records, HtablePartitionField *found)
 {
+	MemoryContext of_file = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw sample", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext of_record = AllocSetContextCreate(of_file, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(of_file);
 	HtableFileTable copy = {table->rel, table->serverid, table->options, palloc_array(HtableFileColumn, table->nfields),
 							table->field_names, table->nfields, .tolerates = true, .accepts_guesses = true};
 	List	   *partitions = htable_parse_path_partitions(file->path);
@@ -85,7 +88,8 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 	read = unconstify(HtableFileReadState *, htable_file_rows_read_state(rows, &position));
 	htable_file_rows_open(rows, file, 0, 1);
 	read->supplies = NIL;
-	for (int n = 0; n < max_records && htable_file_rows_next(rows, values, nulls); n++)
+	MemoryContextSwitchTo(of_record);
+	for (int64 n = 0; n < max_records && htable_file_rows_next(rows, values, nulls); n++)
 	{
 		for (int i = 0; i < table->nfields; i++)
 		{
@@ -94,8 +98,11 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 
 			found[i] = Max(found[i], field);
 		}
+		MemoryContextReset(of_record);
 	}
 	htable_file_rows_open(rows, NULL, 0, 0);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(of_file);
 }
 
 static bool

@@ -48,12 +48,36 @@ extern void htable_fill_partition_columns(HtableFileReadState *read);
  */
 extern int	htable_assign_field_positions(const HtableFileReadState *read, int present, int *sources);
 
+/* ---- file_paths.c ---- */
+
+/* Returns whether a name is that of a temporary or marker file that the pattern does not explicitly ask for. */
+extern bool htable_is_work_file(const char *pattern, const char *name, bool is_directory);
+
+/* Splits a path into a NULL-terminated array of components, omitting "." and empty ones. */
+extern char **htable_split_path(const char *path);
+
+/* Appends the paths that result from Hadoop's "{a,b}" syntax.  An unmatched brace is an ordinary character. */
+extern List *htable_expand_braces(List *paths, const char *path);
+
 /* ---- spark_log.c ---- */
 
+#define HTABLE_SPARK_FILE_PREFIX	"part-"
+
+typedef struct HtableSparkLog HtableSparkLog;
+
 /* Reads the log whose directory has `entries`.  Raises 22P04 if it is incomplete. */
-extern List *htable_read_spark_log(HtableFileStorage *storage, const char *directory, const rc_file_entry *entries,
-								   size_t n);
-extern bool htable_spark_has_committed(const List *log, const char *name);
+extern HtableSparkLog *htable_read_spark_log(HtableFileStorage *storage, const char *directory,
+											 const rc_file_entry *entries, size_t n);
+
+/* Returns whether a file is named like those of the sink, but is not in the log. */
+extern bool htable_spark_log_lacks(const HtableSparkLog *log, const char *name);
+
+/*
+ * Raises 22P04 if the log lacks files of a directory that need not be uncommitted.  `has_batch_job` says that a batch
+ * job has left its marker there or above.
+ */
+extern void htable_check_files_beside_spark_log(const HtableSparkLog *log, const char *directory,
+												const rc_file_entry *entries, size_t n, bool has_batch_job);
 
 /* ---- file_list.c ---- */
 
@@ -98,7 +122,7 @@ extern bool htable_run_ignoring_data_errors(bool (*run) (void *), void *arg);
 
 /* Reads up to `max_records` of a file, and raises found[field] for each column that has a partition in its path. */
 extern void htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *storage,
-										   const HtableFileEntry *file, int max_records, HtablePartitionField *found);
+										   const HtableFileEntry *file, int64 max_records, HtablePartitionField *found);
 
 /*
  * Returns whether a record's field overrides the partition directory of its name, after sampling records if the scan

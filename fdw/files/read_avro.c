@@ -89,25 +89,14 @@ is_record_or_union_of_records(const rc_avro_type *root)
 
 /* Refuses a type whose values lose a union's branch, unless the user has chosen that. */
 static void
-check_ambiguous_union(HtableFileReadState *read, const rc_avro_type *type)
+check_ambiguous_union(const HtableFileReadState *read, const rc_avro_type *type)
 {
-	HtableUnionBranch choice = read->table->options->union_branch;
-
-	if (!type->has_ambiguous || read->table->accepts_guesses)
-		return;
-	if (choice == HTABLE_BRANCH_UNDECLARED)
+	if (type->has_ambiguous && read->table->options->union_branch == HTABLE_BRANCH_UNDECLARED &&
+		!read->table->accepts_guesses)
 		htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 								"With the table option union_branch 'named', a jsonb column for the field or for "
 								"':record' shows the branch. Choose 'unnamed' if the branch does not matter.",
 								"Avro schema has a union whose branches can look alike");
-	if (choice == HTABLE_BRANCH_NAMED && read->table->rel == NULL && type->is_ambiguous &&
-		is_record_or_union_of_records(type) && !read->told_of_union)
-	{
-		ereport(NOTICE,
-				(errmsg("Avro schema is a union of records that can look alike"),
-				 errhint("Add a jsonb column for ':record', which shows the branch.")));
-		read->told_of_union = true;
-	}
 }
 
 /* Returns the schema's root as a record, or a union of records and null, with the same binary encoding. */

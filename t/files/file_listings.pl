@@ -85,6 +85,17 @@ $fake->command('fault denied 999 _spark_metadata');
 like(files('sink', 'hdfs'), qr/^42501 /, 'a log that the role may not read is an error');
 is(files('in/01', $_), '01/a', "$_: other directories need no access to a log") for qw(s3 hdfs);
 $fake->command('heal');
+$lake->put('sink/a=3/part-running.json', '');
+is(files('sink/a=3'), '', 'a running batch may begin a partition');
+utime 1000, 1000, $lake->directory . '/sink/a=3/part-running.json';
+like(files('sink'), qr/^22P04 .*part-running.*spark_log/, '... but older files alone in a partition are refused');
+$lake->put('sink/a=1/_SUCCESS', '');
+like(files('sink/a=1'), qr/^22P04 .*part-lost.*spark_log/, '... and so are those below the marker of a batch job');
+for ([ 'use', 1 ], [ 'ignore', 2 ])
+{
+	$lake->declare('file text', "path 'sink/a=1', format 'list', spark_log '$_->[0]'");
+	is($lake->outcome('SELECT count(*) FROM arrived'), $_->[1], "spark_log '$_->[0]' decides");
+}
 log_batch(13);
 like(files('sink'), qr/^22P04 .*lacks a batch/, 'a log with a gap is refused');
 $lake->put('sink/_spark_metadata/12', "v2\n");

@@ -151,8 +151,9 @@ like(rows($_), qr/^0A000 .*transactional table of Hive/, 'their directories are 
 @warnings = ();
 $lake->declare('id int', "path 'managed/base_0000002_v0000007', format 'jsonl'");
 is(rows() . "@warnings", 2, '... unless the path names the directory');
-table('ordinary', "file text OPTIONS (column ':file')", 'base_2026', 'delta_lake', 'delta_20260101');
-is(ids('true') . "@warnings", '1 2 3', 'similar names are read');
+table('ordinary', "file text OPTIONS (column ':file')", 'base_2026', 'delta_lake',
+	'delta_20260101_0300', 'base_20260101');
+is(ids('true') . "@warnings", '1 2 3 4', 'similar names are read');
 
 # ---- pruning ----
 
@@ -235,6 +236,21 @@ for ([ 'repeat their directory', undef, undef, 1, 'FR|1' ],
 }
 $lake->put('repeated/country=IT/late', qq({"Country": "FR", "id": 3}\n));
 like(rows(), qr/^42702 .*prefer 'field'/, 'a field that differs after the import is refused');
+$db->do(q{ALTER FOREIGN TABLE arrived ALTER "Country" OPTIONS (SET prefer 'directory')});
+is(rows(q{SELECT "Country" FROM arrived WHERE id = 3}), 'IT', '... until the option prefer is set');
+
+$lake->put("all/day=$_/part", qq({"id": $_, "day": $_}\n)) for 10 .. 40;
+$lake->put('all/day=25/late', qq({"id": 25, "day": 25}\n) x 2000 . qq({"id": 99, "day": 24}\n));
+$db->do("DROP FOREIGN TABLE arrived;"
+	. " IMPORT FOREIGN SCHEMA arrived FROM SERVER lake INTO public OPTIONS (path 'all', format 'jsonl')");
+is(ids('day = 24'), '24 99', 'an import compares all records with their directories');
+$lake->put('two/a=1/b=1/part', qq({"id": 1, "a": 2}\n{"id": 2, "b": 2}\n));
+$lake->declare("id int, a int OPTIONS (prefer 'directory'), b int OPTIONS (prefer 'equal')",
+	"path 'two', format 'jsonl'");
+like(rows(), qr/^42702 .*"b"/, "one column's warning does not hide another's error");
+$lake->put('broken/year=2024/part', qq({"id": 1, "year": 1999}\n{"id": 2, "year":\n));
+$lake->declare('id int, year int', "path 'broken', format 'jsonl', on_bad_value 'null'");
+is(rows(), '1|1999 ~|2024', 'a malformed record is no conflict');
 
 $db->disconnect;
 $t->finish;

@@ -72,8 +72,10 @@ for ([ 1, '00501' ], [ 1, '+62811' ], [ 1, '12E3' ], [ 1.5, '-01.5' ], [ $noon, 
 	like($lake->outcome('SELECT count(v) FROM arrived'), qr/^2\z/, '... until the option is dropped');
 }
 $db->do(import_of(put_values('csv', 1.5)));
-put_values('csv', 0, '-0.50', '1.5e3');
-is($lake->outcome('SELECT v FROM arrived'), "0\n-0.50\n1500", 'plain numbers are still read');
+put_values('csv', 0, '-0.50', '1.5e3', '1e-05');
+is($lake->outcome('SELECT v FROM arrived'), "0\n-0.50\n1500\n0.00001", 'plain numbers are still read');
+is($lake->outcome('ALTER FOREIGN TABLE arrived ALTER v TYPE real; SELECT min(v) FROM arrived'), -0.5,
+	'... also as another type');
 $lake->put('months/month=12/zip=1/a.jsonl', '{"id": 1}');
 $db->do(import_of('months', "format 'jsonl'"));
 $lake->put('months/month=01/zip=01/a.jsonl', '{"id": 1}');
@@ -103,9 +105,14 @@ is(declared(@$_[ 0, 1 ]), $_->[2], "... but reads $_->[0] $_->[1]")
 	for [ 'timestamp', $noon, $noon ], [ 'timestamptz', 'infinity', 'infinity' ], [ 'timetz', '12:00Z', '12:00:00+00' ],
 	map { [ 'timestamptz', $_, "$noon+07" ] } '2024-07-01 01:00 EDT', '2024-07-01T05:00:00Z', '20240701T050000Z';
 $db->do("SET timezone = 'Europe/London'");
-is(declared('timestamptz', '2024-01-01 12:00'), '2024-01-01 12:00:00+00', "London's winter is UTC");
-like(declared('timestamptz', $noon), qr/^22007 /, '... and its summer is not');
-like(declared($_, "$noon GMT+8"), qr/^22007 .*sign/, "GMT+8 is no $_") for qw(timestamp timestamptz);
+like(declared('timestamptz', '2024-01-01 12:00'), qr/^22007 /, "London's winter does not hide what its summer refuses");
+for my $type (qw(timestamp timestamptz))
+{
+	like(declared($type, $_), qr/^22007 .*sign/, "$_ is no $type")
+		for "$noon GMT+8", "$noon (UTC-08:00)", "$noon WIB+7", 'Mon Jul 01 10:00:00 2024 GMT+8', '20240701T1000 GMT+8';
+}
+is(declared('timestamp', $_), $noon, "$_ has no such zone")
+	for '1-Jul-2024 12:00', 'Jul-01-2024 12:00', '2024-07-01 04:00 Etc/GMT+8', "$noon GMT+0";
 
 # ---- names ----
 
@@ -134,6 +141,8 @@ for ([ 'gains a name', "a,b\nx,y\n", "B,a,c\nx,y,z\n" ], [ 'stands above a numbe
 	$lake->put("parts/part-$_.csv", $files[$_]) for 0, 1;
 	is($lake->outcome(import_of('parts/*.csv') . $count), 2, "a header that $what needs no option");
 }
+like($lake->outcome(import_of($lake->put('one.csv', "ann,$noon CEST\nbob,$noon CEST\n"))), qr/^22P04 .*header 'off'/,
+	'a time that stays text is no name either');
 like($lake->outcome(import_of(put_values('csv', '\N'))), qr/^22P04 .*option null/, 'an import asks what \N means');
 
 $db->disconnect;
