@@ -161,39 +161,42 @@ parse_fixed_digits_at(rc_bytes text, Size offset, Size digits, char separator)
 }
 
 /*
- * Parses "HH:MM:SS[.ffffff]" after a date, and sets *rest to what follows.  Returns microseconds since midnight, or -1
- * for any other text.
+ * Parses "HH:MM[:SS[.ffffff]]" after a date, and sets *rest to what follows.  Returns microseconds since midnight, or
+ * -1 for any other text.
  */
 static int64
 parse_iso_time(rc_bytes text, rc_bytes *rest)
 {
 	int			hour = parse_fixed_digits_at(text, 11, 2, text.data[10] == 'T' ? 'T' : ' ');
 	int			minute = parse_fixed_digits_at(text, 14, 2, ':');
-	int			second = parse_fixed_digits_at(text, 17, 2, ':');
+	int			second = text.len == 16 ? 0 : parse_fixed_digits_at(text, 17, 2, ':');
 	Size		digits = text.len > 19 && text.data[19] == '.' ? count_digits_at(text, 20) : 0;
 	int			fraction = digits > 0 && digits <= 6 ? parse_fixed_digits_at(text, 20, digits, '.') : 0;
 
 	if (hour < 0 || hour >= HOURS_PER_DAY || minute < 0 || minute >= MINS_PER_HOUR || second < 0 ||
 		second >= SECS_PER_MINUTE || digits > 6)
 		return -1;
-	*rest = text_from(text, digits > 0 ? 20 + digits : 19);
+	*rest = text_from(text, digits > 0 ? 20 + digits : Min(text.len, 19));
 	for (; digits < 6; digits++)
 		fraction *= 10;
 	return hour * USECS_PER_HOUR + minute * USECS_PER_MINUTE + second * USECS_PER_SEC + fraction;
 }
 
-/* Parses "Z", "+HH" or "+HH:MM" into minutes east of UTC.  Returns false for any other text. */
-static bool
+/* Parses "Z", " UTC", "+HH", "+HHMM" or "+HH:MM" into minutes east of UTC.  Returns false for any other text. */
+static inline bool
 parse_iso_zone(rc_bytes zone, int *east)
 {
 	bool		is_west = zone.data[0] == '-';
-	int			hours = parse_fixed_digits_at(zone, 1, 2, is_west ? '-' : '+');
-	int			minutes = zone.len == 3 ? 0 : zone.len == 6 ? parse_fixed_digits_at(zone, 4, 2, ':') : -1;
+	int			hours;
+	int			minutes;
 
-	if (hours < 0 || hours > MAX_TZDISP_HOUR || minutes < 0 || minutes >= MINS_PER_HOUR)
-		return zone.len == 1 && zone.data[0] == 'Z';
+	if (!is_west && zone.data[0] != '+')
+		return zone.len == 1 ? zone.data[0] == 'Z' : rc_bytes_equal(zone, htable_text_bytes(" UTC"));
+	hours = parse_fixed_digits_at(zone, 1, 2, zone.data[0]);
+	minutes = zone.len == 3 ? 0 : zone.len == 5 ? parse_fixed_digits_at(text_from(zone, 3), 0, 2, '\0') :
+		zone.len == 6 ? parse_fixed_digits_at(zone, 4, 2, ':') : -1;
 	*east = (hours * MINS_PER_HOUR + minutes) * (is_west ? -1 : 1);
-	return true;
+	return hours >= 0 && hours <= MAX_TZDISP_HOUR && minutes >= 0 && minutes < MINS_PER_HOUR;
 }
 
 /*
@@ -265,7 +268,7 @@ text_after_time_of_day(rc_bytes text, bool *is_rounded)
 static bool
 has_ambiguous_sign(rc_bytes text)
 {
-	for (Size i = 0, letters = 0; i < text.len; letters = isalpha(text.data[i++]) ? letters + 1 : 0)
+	for (Size i = 0, letters = 0; i < text.len; letters = text.data[i++] >= 'A' ? letters + 1 : 0)
 	{
 		Size		end = i + 1;
 		bool		is_zero = true;

@@ -96,11 +96,11 @@ my @moments = map {
 	sprintf('%04d-%02d-%02d', 1 + rand 9999, 1 + rand 12, 1 + rand 28)
 		. ('', map { sprintf '%s%02d:%02d:%02d%s%s', $_, rand 24, rand 60, rand 61,
 			('', '.' . substr rand() . '1234567', 2, 1 + rand 8)[ rand 2 ],
-			('', 'Z', '+07', '-0330', '-03:30', '+15:59')[ rand 6 ] }
+			('', 'Z', '+07', '-0330', '-03:30', '+15:59', ' UTC')[ rand 7 ] }
 			'T', ' ')[ rand 3 ]
 } 1 .. 2000;
-read_file('a.csv', join('', "m\n", map { "$_\n" } @moments, '2024-02-29', '2024-01-01 24:00:00'), '',
-	join ', ', 'm text',
+read_file('a.csv', join('', "m\n", map { "$_\n" } @moments, '2024-02-29', '2024-01-01 24:00:00', '2024-01-01 23:59'),
+	'', join ', ', 'm text',
 		map { qq("$_" $_ OPTIONS (column 'm', on_bad_value 'null')) } qw(timestamp timestamptz timestamptz(1)));
 is($lake->outcome(
 	q(SET timezone = 'UTC'; SELECT m FROM arrived WHERE ("timestamp", "timestamptz", "timestamptz(1)")
