@@ -327,10 +327,10 @@ typedef struct TimeFields
 } TimeFields;
 
 static bool
-split_time(const char *prefix, rc_bytes text, TimeFields *fields)
+split_time(const char *text, TimeFields *fields)
 {
-	return ParseDateTime(psprintf("%s%.*s", prefix, (int) text.len, text.data), fields->work, sizeof(fields->work),
-						 fields->texts, fields->kinds, MAXDATEFIELDS, &fields->n) == 0;
+	return ParseDateTime(text, fields->work, sizeof(fields->work), fields->texts, fields->kinds, MAXDATEFIELDS,
+						 &fields->n) == 0;
 }
 
 /* Fails for special values such as infinity.  Without a place for the zone, it also fails for a text that has one. */
@@ -349,7 +349,8 @@ lacks_zone(const HtableFileType *type, rc_bytes text)
 	TimeFields	fields;
 
 	return htable_type_of_time_text(text) != TIMESTAMPTZOID &&
-		split_time(type->base == TIMETZOID ? "2000-01-01 " : "", text, &fields) && decode_time(&fields, NULL);
+		split_time(psprintf("%s%.*s", type->base == TIMETZOID ? "2000-01-01 " : "", (int) text.len, text.data),
+				   &fields) && decode_time(&fields, NULL);
 }
 
 /*
@@ -362,7 +363,7 @@ datetime_part_dropped_by_type(const HtableFileType *type, rc_bytes text)
 	TimeFields	fields;
 
 	if ((type->base != DATEOID && type->base != TIMEOID && type->base != TIMETZOID) ||
-		!split_time("", text, &fields) || fields.n < 2)
+		!split_time(pnstrdup((const char *) text.data, text.len), &fields) || fields.n < 2)
 		return NULL;
 	if (type->base != DATEOID)
 		return fields.kinds[0] == DTK_DATE ? "has a date" : NULL;
@@ -469,12 +470,11 @@ normalize_time_text(const HtableFileType *type, rc_bytes *text, HtableTextOrigin
 	return spelling != HTABLE_SPELLED_FREELY || rewrite_date_year_first(type, text, bad);
 }
 
-bool
-htable_times_to_datum(const HtableFileType *type, rc_bytes text, HtableTextOrigin spelling, Datum *value,
-					  HtableBadValue *bad)
+/* Kept apart, since its buffers would slow the fast path down. */
+static pg_noinline bool
+convert_by_input_function(const HtableFileType *type, rc_bytes text, HtableTextOrigin spelling, Datum *value,
+						  HtableBadValue *bad)
 {
-	if (type->kind == HTABLE_FILE_DATE && parse_iso_date(type, text, value))
-		return htable_codec_check_domain(type->codec, *value, bad);
 	if (!normalize_time_text(type, &text, spelling, bad))
 		return false;
 	if (type->base != TIMESTAMPOID)
@@ -485,4 +485,13 @@ htable_times_to_datum(const HtableFileType *type, rc_bytes text, HtableTextOrigi
 		return false;
 	refuse_changed_time(type, text);
 	return htable_codec_check_domain(type->codec, *value, bad);
+}
+
+bool
+htable_times_to_datum(const HtableFileType *type, rc_bytes text, HtableTextOrigin spelling, Datum *value,
+					  HtableBadValue *bad)
+{
+	if (type->kind == HTABLE_FILE_DATE && parse_iso_date(type, text, value))
+		return type->codec->typid == type->base || htable_codec_check_domain(type->codec, *value, bad);
+	return convert_by_input_function(type, text, spelling, value, bad);
 }
