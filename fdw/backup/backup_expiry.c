@@ -155,7 +155,7 @@ htable_renewal_ttl(void)
 	{
 		const HtableBackupEvent *start = lfirst(lc);
 		/* A DBA's change of expires_at concerns only that backup.  Those of 1.11 have nothing else. */
-		int64		own = start->ttl > 0 ? start->ttl : ttl_of(start);
+		int64		own = start->ttl != 0 ? start->ttl : ttl_of(start);
 		bool		is_called;
 
 		if (start->kind != HTABLE_EVENT_BACKUP || own < 0)

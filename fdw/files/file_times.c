@@ -273,8 +273,8 @@ has_ambiguous_sign(rc_bytes text)
 		Size		end = i + 1;
 		bool		is_zero = true;
 
-		if (letters < strlen("GMT") || (text.data[i] != '+' && text.data[i] != '-') ||
-			(i > letters && strchr("/-", text.data[i - letters - 1]) != NULL))
+		if (letters < strlen("UT") || (text.data[i] != '+' && text.data[i] != '-') ||
+			(i > letters && strchr(letters == strlen("GMT") ? "/-" : "-", text.data[i - letters - 1]) != NULL))
 			continue;
 		for (; end < text.len && (isdigit(text.data[end]) || text.data[end] == ':'); end++)
 			is_zero &= text.data[end] == '0' || text.data[end] == ':';

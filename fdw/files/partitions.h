@@ -73,11 +73,11 @@ extern HtableSparkLog *htable_read_spark_log(HtableFileStorage *storage, const c
 extern bool htable_spark_log_lacks(const HtableSparkLog *log, const char *name);
 
 /*
- * Raises 22P04 if the log lacks files of a directory that need not be uncommitted.  `has_batch_job` says that a batch
- * job has left its marker there or above.
+ * Raises 22P04 if the log lacks files of a directory that need not be uncommitted.  `last_batch_job` is the time of the
+ * newest marker that a batch job has left there or above, or -1.
  */
 extern void htable_check_files_beside_spark_log(const HtableSparkLog *log, const char *directory,
-												const rc_file_entry *entries, size_t n, bool has_batch_job);
+												const rc_file_entry *entries, size_t n, int64 last_batch_job);
 
 /* ---- file_list.c ---- */
 

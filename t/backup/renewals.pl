@@ -100,6 +100,10 @@ subtest 'the expiry of one backup' => sub {
 		$pg->run("UPDATE htable_backup.base SET expires_at = now() + '$change' WHERE backup = '@{[ $app->renewed ]}'");
 		is(shown('expires_at - started_at', next_day()), $ttl, "a change to $change does not pass to the renewals");
 	}
+	$app->backup('');
+	$pg->run(q{UPDATE htable_backup.base SET expires_at = now() + '7 years' WHERE backup =
+		(SELECT backup FROM htable_backups ORDER BY started_at DESC LIMIT 1)});
+	is(shown('expires_at - started_at', next_day()), $ttl, '... nor does one of a backup without a ttl');
 };
 
 subtest 'gaps' => sub {

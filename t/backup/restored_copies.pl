@@ -115,6 +115,10 @@ subtest 'a restored copy changes only its own namespace' => sub {
 	like(said($early, drop($later)), $refused, 'so does a copy from before the first move');
 	$early->do(q{CREATE TABLE first (id int PRIMARY KEY); SELECT htable_move('first', 'hbase')});
 	is(join(' ', $app->tables("$early_home:")), "$early_home:first", '... which can rehearse that move');
+	$early->do(qq{SELECT htable_create_table('hbase', '$early_home:x', '"d"'); CREATE FOREIGN TABLE x (id int)
+		SERVER hbase OPTIONS (table_name '$early_home:x', key 'id', family 'd', exclusive 'true')});
+	like(said($early, "ALTER FOREIGN TABLE x OPTIONS (SET table_name '$later')"), $refused,
+		'an exclusive table cannot be pointed outside');
 };
 
 # Once the index's creator is dropped, the copy counts as its heir, as after a point-in-time restore.

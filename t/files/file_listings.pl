@@ -89,8 +89,12 @@ $lake->put('sink/a=3/part-running.json', '');
 is(files('sink/a=3'), '', 'a running batch may begin a partition');
 utime 1000, 1000, $lake->directory . '/sink/a=3/part-running.json';
 like(files('sink'), qr/^22P04 .*part-running.*spark_log/, '... but older files alone in a partition are refused');
-$lake->put('sink/a=1/_SUCCESS', '');
-like(files('sink/a=1'), qr/^22P04 .*part-lost.*spark_log/, '... and so are those below the marker of a batch job');
+rename $lake->directory . '/sink/a=2/part-2.json', $lake->directory . '/sink/a=2/part-new.json';
+like(files('sink/a=2'), qr/^22P04 .*part-new.*spark_log/, '... and so are new ones in the place of committed files');
+$lake->put('sink/_SUCCESS', '');
+like(files('sink/a=1'), qr/^22P04 .*part-lost.*spark_log/, '... and those below the marker of a batch job');
+utime 1000, 1000, $lake->directory . '/sink/_SUCCESS';
+is(files('sink/a=1'), 'a=1/b=1/part-1.json', '... unless that is much older');
 for ([ 'use', 1 ], [ 'ignore', 2 ])
 {
 	$lake->declare('file text', "path 'sink/a=1', format 'list', spark_log '$_->[0]'");

@@ -152,8 +152,8 @@ like(rows($_), qr/^0A000 .*transactional table of Hive/, 'their directories are 
 $lake->declare('id int', "path 'managed/base_0000002_v0000007', format 'jsonl'");
 is(rows() . "@warnings", 2, '... unless the path names the directory');
 table('ordinary', "file text OPTIONS (column ':file')", 'base_2026', 'delta_lake',
-	'delta_20260101_0300', 'base_20260101');
-is(ids('true') . "@warnings", '1 2 3 4', 'similar names are read');
+	'delta_20260101_0300', 'base_20260101', 'delta_07012026');
+is(ids('true') . "@warnings", '1 2 3 4 5', 'similar names are read');
 
 # ---- pruning ----
 

@@ -109,7 +109,8 @@ like(declared('timestamptz', '2024-01-01 12:00'), qr/^22007 /, "London's winter 
 for my $type (qw(timestamp timestamptz))
 {
 	like(declared($type, $_), qr/^22007 .*sign/, "$_ is no $type")
-		for "$noon GMT+8", "$noon (UTC-08:00)", "$noon WIB+7", 'Mon Jul 01 10:00:00 2024 GMT+8', '20240701T1000 GMT+8';
+		for "$noon GMT+8", "$noon (UTC-08:00)", "$noon WIB+7", 'Mon Jul 01 10:00:00 2024 GMT+8', '20240701T1000 GMT+8',
+		'2024-07-01 10:00 PM-05', "$noon UT+8", "$noon Asia/Jakarta+07";
 }
 is(declared('timestamp', $_), $noon, "$_ has no such zone")
 	for '1-Jul-2024 12:00', 'Jul-01-2024 12:00', '2024-07-01 04:00 Etc/GMT+8', "$noon GMT+0";
