@@ -359,6 +359,13 @@ extern rc_filter *rc_filter_qualifier(const rc_host *host, rc_compare op, rc_byt
  */
 extern rc_filter *rc_filter_qualifier_prefixes(const rc_host *host, const rc_bytes *prefixes, size_t n);
 
+/*
+ * ColumnRangeFilter: keeps the cells whose qualifiers lie in a range, which has no end if `max` is NULL.  It seeks to
+ * the first.  In a reverse scan, a FilterList compares the places of such seeks the wrong way round.
+ */
+extern rc_filter *rc_filter_qualifier_range(const rc_host *host, rc_bytes min, bool min_inclusive, const rc_bytes *max,
+											bool max_inclusive);
+
 /* Selects each row with the probability `chance`. */
 extern rc_filter *rc_filter_random_rows(const rc_host *host, float chance);
 /* Wraps a result of rc_filter_encode, so that it can be a member of a list. */

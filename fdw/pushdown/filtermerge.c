@@ -145,3 +145,26 @@ htable_filterplan_merge(HtableTest *test)
 	}
 	return test_join(test->kind, members);
 }
+
+HtableRangeSet *
+htable_filterplan_qualifier_ranges(const HtableTest *test, const HtableTest **rest)
+{
+	List	   *own = NIL;
+	List	   *others = NIL;
+	HtableRangeSet *set;
+	ListCell   *lc;
+
+	foreach(lc, append_test_flattened(NIL, TEST_ALL, unconstify(HtableTest *, test)))
+	{
+		const HtableColumn *column = single_column_of_test(lfirst(lc));
+
+		if (column != NULL && column->kind == HTABLE_COLUMN_QUALIFIER)
+			own = lappend(own, lfirst(lc));
+		else
+			others = lappend(others, lfirst(lc));
+	}
+	if (own == NIL || (set = byte_ranges_passing_test(test_join(TEST_ALL, own)))->nranges == 0)
+		return NULL;
+	*rest = others != NIL ? test_join(TEST_ALL, others) : NULL;
+	return set;
+}

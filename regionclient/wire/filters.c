@@ -30,6 +30,12 @@
 /* MultipleColumnPrefixFilter.sorted_prefixes */
 #define PREFIX				1
 
+/* ColumnRangeFilter.min_column, min_column_inclusive, max_column, max_column_inclusive */
+#define MIN_COLUMN			1
+#define MIN_INCLUSIVE		2
+#define MAX_COLUMN			3
+#define MAX_INCLUSIVE		4
+
 /*
  * What stands for a value in a MOB family: its length, as an int, and the name of
  * a file (MobFileName: two numbers of 32 hexadecimal digits, a date between them).
@@ -64,6 +70,7 @@ typedef enum filter_kind
 	TIMESTAMPS,
 	RANDOM_ROWS,
 	PREFIXES,
+	QUALIFIER_RANGE,
 	ENCODED,
 	SKIP,
 	LIST
@@ -87,6 +94,7 @@ static const char *const java_classes[] = {
 	[TIMESTAMPS] = JAVA_FILTER("TimestampsFilter"),
 	[RANDOM_ROWS] = JAVA_FILTER("RandomRowFilter"),
 	[PREFIXES] = JAVA_FILTER("MultipleColumnPrefixFilter"),
+	[QUALIFIER_RANGE] = JAVA_FILTER("ColumnRangeFilter"),
 	[SKIP] = JAVA_FILTER("SkipFilter"),
 	[LIST] = JAVA_FILTER("FilterList"),
 };
@@ -97,7 +105,7 @@ struct rc_filter
 	filter_kind kind;
 	rc_compare	op;				/* FAMILY, QUALIFIER, CELL, COLUMN_* */
 	rc_bytes	operand;		/* FAMILY, QUALIFIER, CELL, COLUMN_VALUE, COLUMN_PREFIX, *_PATTERN;
-								 * TIMESTAMPS: their varints; RANDOM_ROWS, PREFIXES: its message;
+								 * TIMESTAMPS: their varints; RANDOM_ROWS, PREFIXES, QUALIFIER_RANGE: its message;
 								 * ENCODED: its envelope; our copy */
 	rc_bytes	family;			/* CELL, COLUMN_*, ONE_TIME; our copy */
 	rc_bytes	qualifier;		/* likewise */
@@ -374,6 +382,24 @@ rc_filter_qualifier_prefixes(const rc_host *host, const rc_bytes *prefixes, size
 }
 
 rc_filter *
+rc_filter_qualifier_range(const rc_host *host, rc_bytes min, bool min_inclusive, const rc_bytes *max, bool max_inclusive)
+{
+	rc_filter  *filter = NULL;
+	rc_buf		message;
+
+	rc_buf_init(&message, host);
+	rc_field_put_bytes(&message, MIN_COLUMN, min);
+	rc_field_put_varint(&message, MIN_INCLUSIVE, min_inclusive);
+	if (max != NULL)
+		rc_field_put_bytes(&message, MAX_COLUMN, *max);
+	rc_field_put_varint(&message, MAX_INCLUSIVE, max_inclusive);
+	if (!message.failed)
+		filter = compare_new(host, QUALIFIER_RANGE, RC_EQUAL, rc_buf_bytes(&message));
+	rc_buf_free(&message);
+	return filter;
+}
+
+rc_filter *
 rc_filter_random_rows(const rc_host *host, float chance)
 {
 	uint8_t		message[5] = {CHANCE << 3 | RC_FIELD_FIXED32};
@@ -606,6 +632,7 @@ put_filter(const rc_filter *filter, rc_buf *out, int depth)
 			break;
 		case RANDOM_ROWS:
 		case PREFIXES:
+		case QUALIFIER_RANGE:
 			rc_buf_put(&body, filter->operand.data, filter->operand.len);
 			break;
 		case ENCODED:
