@@ -168,3 +168,14 @@ htable_filterplan_qualifier_ranges(const HtableTest *test, const HtableTest **re
 	*rest = others != NIL ? test_join(TEST_ALL, others) : NULL;
 	return set;
 }
+
+const HtableTest *
+htable_filterplan_limit_to_sign(const HtableTest *test, const HtableColumn *qualifier, bool is_negative)
+{
+	static const uint8 least_negative[] = {HIGHBIT};
+	HtableTest *sign = test_compare(qualifier, is_negative ? RC_GREATER_OR_EQUAL : RC_LESS,
+									(rc_bytes) {least_negative, sizeof(least_negative)});
+	const HtableTest *both = test != NULL ? test_join(TEST_ALL, list_make2(unconstify(HtableTest *, test), sign)) : sign;
+
+	return htable_filterplan_qualifier_ranges(both, &(const HtableTest *) {NULL}) != NULL ? both : NULL;
+}

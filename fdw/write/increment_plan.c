@@ -11,32 +11,40 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+/* With `is_coalesced`, also accepts coalesce(n, 0), and says so. */
 static bool
-is_column(Node *node, Index rti, AttrNumber attno)
+is_column(Node *node, Index rti, AttrNumber attno, bool *is_coalesced)
 {
+	const List *args = IsA(node, CoalesceExpr) && is_coalesced != NULL ? ((CoalesceExpr *) node)->args : NIL;
+	const Const *zero = list_length(args) == 2 && IsA(lsecond(args), Const) ? lsecond(args) : NULL;
+
+	if (zero != NULL && zero->consttype == INT8OID && !zero->constisnull && DatumGetInt64(zero->constvalue) == 0)
+		return *is_coalesced = is_column(linitial(args), rti, attno, NULL);
 	return IsA(node, Var) && ((Var *) node)->varno == (int) rti &&
 		((Var *) node)->varattno == attno && ((Var *) node)->varlevelsup == 0;
 }
 
 /* Does HBase's Increment add to what the column's bytes mean? */
-static bool
-is_counter(const HtableColumn *column)
+bool
+htable_column_is_counter(const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 
-	if (column->kind != HTABLE_COLUMN_CELL || column->typid != INT8OID || column->element > 0 || column->missing.data != NULL)
+	if ((column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_VALUE) || column->typid != INT8OID ||
+		column->element > 0 || column->missing.data != NULL)
 		return false;
 	return htable_codec_is_java_long(codec) ||
 		(codec->encoding == HTABLE_ENCODING_PHOENIX && codec->width == 8 && !codec->descending);
 }
 
 Expr *
-htable_increment_amount(PlannerInfo *root, const HtableColumn *column, Node *expr, Index rti, int *sign)
+htable_increment_amount(Node *expr, Index rti, AttrNumber attno, int *sign, bool *is_coalesced)
 {
 	OpExpr	   *op = (OpExpr *) expr;
 	Node	   *amount = NULL;
+	Bitmapset  *read = NULL;
 
-	if (!is_counter(column) || !IsA(expr, OpExpr) || list_length(op->args) != 2)
+	if (!IsA(expr, OpExpr) || list_length(op->args) != 2)
 		return NULL;
 	switch (get_opcode(op->opno))
 	{
@@ -55,12 +63,12 @@ htable_increment_amount(PlannerInfo *root, const HtableColumn *column, Node *exp
 		default:
 			return NULL;
 	}
-	if (is_column(linitial(op->args), rti, column->attnum))
+	if (is_column(linitial(op->args), rti, attno, is_coalesced))
 		amount = lsecond(op->args);
-	else if (*sign > 0 && is_column(lsecond(op->args), rti, column->attnum))
+	else if (*sign > 0 && is_column(lsecond(op->args), rti, attno, is_coalesced))
 		amount = linitial(op->args);
-	if (amount == NULL || bms_is_member(rti, pull_varnos(root, amount)) ||
-		contain_volatile_functions(amount) || contain_subplans(amount))
+	pull_varattnos(amount, rti, &read);
+	if (amount == NULL || !bms_is_empty(read) || contain_volatile_functions(amount) || contain_subplans(amount))
 		return NULL;
 	return (Expr *) amount;
 }
