@@ -209,6 +209,23 @@ add_same_timestamp_filter(List *filters, const HtableTimestampGuard *guard, cons
 	return filters;
 }
 
+/* Returns a filter that passes the qualifiers from the least to the greatest that a change deletes or compares. */
+static rc_filter *
+filter_of_span(const rc_netrow *net)
+{
+	rc_bytes	least = net->compared[0].qualifier;
+	rc_bytes	greatest = least;
+
+	for (size_t i = 0; i < net->ncompared + net->ncells; i++)
+	{
+		rc_bytes	name = i < net->ncells ? net->cells[i].qualifier : net->compared[i - net->ncells].qualifier;
+
+		least = htable_bytes_compare(name, least) < 0 ? name : least;
+		greatest = htable_bytes_compare(name, greatest) > 0 ? name : greatest;
+	}
+	return rc_filter_qualifier_range(host, least, true, &greatest, true);
+}
+
 /*
  * Returns a filter that seeks to the columns that a change writes or compares, and to the witnesses (rc_cell) of its
  * row's existence.  Returns NULL if the condition may concern other cells, or needs one of them to pass.
@@ -220,6 +237,9 @@ filter_seeking_to_columns(const rc_netrow *net, const List *witnesses)
 	size_t		n = 0;
 	const ListCell *lc;
 
+	if (htable_enable_qualifier_range && htable_change_concerns_only_named_cells(net) && net->nversions == 0 &&
+		htable_change_compares_values(net))
+		return filter_of_span(net);
 	if (!htable_enable_projection || net->nexists == 0 || net->nscopes > 0 || net->nversions > 0 ||
 		rc_netrow_has_any_family(&net->emptied) ||
 		net->ncells + net->ncompared + list_length(witnesses) >= lengthof(names))
