@@ -34,7 +34,7 @@ htable_clause_cell_compare(HtableClauseContext *cx, const HtableComparison *c)
 		return htable_clause_local(c->all ? "an ALL comparison" : "an inequality with ANY");
 	if (c->is_array)
 		length = htable_operand_array_length(c->right);
-	if (length > HTABLE_FILTER_VALUES_MAX)
+	if (length > htable_filter_values_max(c->column, c->ordered && c->compare == HTABLE_EQ))
 		return htable_clause_local("too many values for a filter");
 
 	state = htable_filterplan_compare_state(c->column, c->ordered && c->compare == HTABLE_EQ);

@@ -80,8 +80,8 @@ $db->do(q{DELETE FROM inbox WHERE k = 'b'});
 is(outcome($db, q{SELECT v FROM inbox WHERE k = 'b'}), '', 'DELETE uncovers no overwritten value');
 
 is(declare_cells('refused', 'm', @$_[ 0, 1 ]), $_->[2], "a qualifier of type $_->[0] with $_->[1] is refused")
-	for [ 'float8', q{encoding 'binary'}, '42804' ], [ 'int', q{encoding 'ordered'}, '22023' ],
-	[ 'int', q{null ''}, '22023' ], [ 'text', q{"order" 'desc'}, '0A000' ];
+	for [ 'float8', q{encoding 'binary'}, 'HV004' ], [ 'int', q{encoding 'ordered'}, '22023' ],
+	[ 'int', q{null ''}, '22023' ], [ 'text', q{"order" 'desc'}, '22023' ];
 
 # ---- maps ----
 
