@@ -1,6 +1,6 @@
 /*
  * overview.c
- *		Functions that show the cluster: its servers, tables and regions.
+ *		Functions that show the cluster: its servers, tables, snapshots and regions.
  *
  * They read nothing of the tables themselves.  Numbers are what servers told
  * last, and are missing where a server does not answer.
@@ -20,6 +20,7 @@
 #define LOAD_PATIENCE			5000
 
 PG_FUNCTION_INFO_V1(htable_list_tables);
+PG_FUNCTION_INFO_V1(htable_list_snapshots);
 PG_FUNCTION_INFO_V1(htable_servers);
 PG_FUNCTION_INFO_V1(htable_regions);
 
@@ -145,6 +146,33 @@ htable_list_tables(PG_FUNCTION_ARGS)
 	if (!PG_ARGISNULL(1))
 		name_space = (const char *) htable_mapping_name(text_to_cstring(PG_GETARG_TEXT_PP(1))).data;
 	return run(fcinfo, name_space, show_tables);
+}
+
+/* ---- snapshots ---- */
+
+static void
+show_snapshots(View *view)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_master_snapshots(view->connection))
+	{
+		const HtableSnapshot *snapshot = lfirst(lc);
+		Datum		values[] = {
+			CStringGetTextDatum(htable_host_text(snapshot->name)),
+			CStringGetTextDatum(htable_host_text(snapshot->table)),
+			TimestampTzGetDatum(htable_instant_timestamp(snapshot->created))
+		};
+
+		put(view, values, (bool[]) {false, false, snapshot->created == 0});
+	}
+}
+
+/* htable_list_snapshots(server_name): a row for each complete snapshot that HBase shows to the user. */
+Datum
+htable_list_snapshots(PG_FUNCTION_ARGS)
+{
+	return run(fcinfo, NULL, show_snapshots);
 }
 
 /* ---- servers ---- */

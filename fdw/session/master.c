@@ -150,7 +150,8 @@ htable_master_snapshots(HtableConnection *connection)
 		HtableSnapshot *snapshot = palloc_object(HtableSnapshot);
 
 		*snapshot = (HtableSnapshot) {
-			pnstrdup((const char *) pair[0].data, pair[0].len), pnstrdup((const char *) pair[1].data, pair[1].len)
+			pnstrdup((const char *) pair[0].data, pair[0].len), pnstrdup((const char *) pair[1].data, pair[1].len),
+			(int64) list->created[pair - list->names]
 		};
 		snapshots = lappend(snapshots, snapshot);
 	}

@@ -368,11 +368,12 @@ rc_descriptor_parse_state(rc_bytes message, bool *enabled, rc_error *err)
 
 /* A name's bytes are at most those of its message: two tags and lengths stand for the colon. */
 static bool
-fill_names(rc_bytes message, rc_bytes *names, uint8_t *bytes)
+fill_names(rc_bytes message, rc_bytes *names, uint64_t *created, uint8_t *bytes)
 {
 	rc_reader	r;
 	rc_bytes	name;
 
+	(void) created;
 	rc_reader_init(&r, message);
 	while (rc_field_next_bytes(&r, 1, &name))
 	{
@@ -394,9 +395,9 @@ fill_names(rc_bytes message, rc_bytes *names, uint8_t *bytes)
 	return true;
 }
 
-/* SnapshotDescription has the name in field 1, and the table in field 2. */
+/* SnapshotDescription has the name in field 1, the table in field 2, and creation_time in field 3. */
 static bool
-fill_snapshots(rc_bytes message, rc_bytes *names, uint8_t *bytes)
+fill_snapshots(rc_bytes message, rc_bytes *names, uint64_t *created, uint8_t *bytes)
 {
 	rc_reader	r;
 	rc_bytes	snapshot;
@@ -404,7 +405,9 @@ fill_snapshots(rc_bytes message, rc_bytes *names, uint8_t *bytes)
 	rc_reader_init(&r, message);
 	while (rc_field_next_bytes(&r, 1, &snapshot))
 	{
-		for (uint32_t field = 1; field <= 2; field++, names++)
+		if (!rc_field_find_varint(snapshot, 3, created))
+			return false;
+		for (uint32_t field = 1; field <= 2; field++, names++, created++)
 		{
 			rc_bytes	name;
 
@@ -419,7 +422,7 @@ fill_snapshots(rc_bytes message, rc_bytes *names, uint8_t *bytes)
 
 static rc_status
 parse_list(const rc_host *host, size_t limit, rc_bytes message, size_t names_per_item,
-		   bool (*fill) (rc_bytes, rc_bytes *, uint8_t *), rc_table_list **list, rc_error *err)
+		   bool (*fill) (rc_bytes, rc_bytes *, uint64_t *, uint8_t *), rc_table_list **list, rc_error *err)
 {
 	rc_bytes	first;
 	size_t		n;
@@ -430,14 +433,15 @@ parse_list(const rc_host *host, size_t limit, rc_bytes message, size_t names_per
 	if (!only_message(message, &first, &n))
 		return malformed(err);
 	n *= names_per_item;
-	arrays = sizeof(rc_table_list) + n * sizeof(rc_bytes);
+	arrays = sizeof(rc_table_list) + n * (sizeof(rc_bytes) + sizeof(uint64_t));
 	block = rc_result_block_alloc(host, limit, arrays + message.len, err);
 	if (block == NULL)
 		return err->status;
 	block->names = (rc_bytes *) (block + 1);
 	block->n = n;
+	block->created = (uint64_t *) ((rc_bytes *) (block + 1) + n);
 	*list = block;
-	if (fill(message, (rc_bytes *) (block + 1), (uint8_t *) block + arrays))
+	if (fill(message, (rc_bytes *) (block + 1), block->created, (uint8_t *) block + arrays))
 		return RC_OK;
 	rc_table_list_free(*list);
 	*list = NULL;

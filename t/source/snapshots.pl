@@ -190,7 +190,13 @@ is(state_of($db, "INSERT INTO live VALUES ('x', 1); SELECT htable_snapshot('live
 	'... or whose changes it would lack');
 is(state_of($db, "ALTER FOREIGN TABLE live OPTIONS (SET table_name 'tap_none'); SELECT htable_snapshot('live', 'x')"),
 	'HV00R', 'a missing table has none');
+my $listed = "SELECT count(*) FROM htable_list_snapshots('hbase') WHERE name = '$name'";
+is($db->selectrow_array("$listed AND created BETWEEN now() - interval '10 min' AND now() AND 'table_name=' ||"
+	. " table_name IN (SELECT unnest(ftoptions) FROM pg_foreign_table WHERE ftrelid = 'live'::regclass)"),
+	1, 'a snapshot is listed with its table and time');
+is(state_of($db, "SET ROLE pg_monitor; $listed"), '42501', '... but not for every role');
 is(state_of($db, "SELECT htable_drop_snapshot('hbase', '$name')"), '', 'a snapshot is deleted');
+is($db->selectrow_array($listed), 0, '... and no longer listed');
 is(state_of($db, "SELECT htable_drop_snapshot('hbase', '$name')"), '42704', '... once');
 
 # ---- damage ----
