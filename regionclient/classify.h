@@ -39,6 +39,7 @@ typedef struct rc_value_class
 	rc_value_type type;
 	rc_value_form form;
 	bool		is_epoch;		/* The instants are stored as 64-bit integers of milliseconds. */
+	bool		is_reversed;	/* The integers are Long.MAX_VALUE minus the value.  Only the caller sets this. */
 	const char *rival;			/* doubt that names another writer than Java's of such bytes, or NULL */
 	bool		excludes_postgres;	/* The binary values would be implausible in the encoding "postgres". */
 	bool		may_be_json;	/* The text values begin and end like JSON objects or arrays. */

@@ -43,7 +43,10 @@ SELECT encode(id, 'hex') AS id, encode(n, 'hex') AS n FROM all_of_it."binary" WH
 SELECT count(*), count(early), count(middle), count(late) FROM all_of_it.spread;
 SELECT count(*) FROM all_of_it.void;
 SELECT * FROM all_of_it."dot.and-dash";
+SELECT count(*) FROM all_of_it.wide;
 -- a foreign table has no more columns: the cells seen most often are declared
+DROP FOREIGN TABLE all_of_it.wide;
+IMPORT FOREIGN SCHEMA regress_import LIMIT TO (wide) FROM SERVER import_hbase INTO all_of_it OPTIONS (columns 'qualifiers');
 SELECT count(*), bool_or(col = 'q0000') AS first, bool_or(col = 'q1599') AS rare, bool_or(col = 'q1699') AS frequent
 FROM declared('all_of_it') WHERE tab = 'wide';
 SELECT q0000, q1699 FROM all_of_it.wide WHERE id = 'a';

@@ -6,6 +6,7 @@
 #include "sample.h"
 
 #include "access/htup_details.h"
+#include "mb/pg_wchar.h"
 
 /* Minimum digits for a qualifier to look like a date or an identifier; "address2" and "field100" have too few. */
 #define MIN_DIGITS_IN_DATE_OR_ID	4
@@ -19,11 +20,21 @@
 /* Minimum number of rare or data-like qualifiers for a map column, if their values all have one type. */
 #define MIN_SAME_TYPE_QUALIFIERS_FOR_MAP 24
 
-/* Minimum number of rare qualifiers for a map column, whatever the types of their values. */
-#define MIN_RARE_QUALIFIERS_FOR_MAP 200
+/* Minimum number of qualifiers that most rows lack for a map column, whatever the types of their values. */
+#define MIN_SPARSE_QUALIFIERS_FOR_MAP 200
+
+/* Programs that number their columns, as Apache Phoenix does, use at most this many bytes. */
+#define MAX_COLUMN_NUMBER_BYTES	2
 
 static bool
-qualifier_looks_like_date_or_id(rc_bytes qualifier)
+is_utf8(rc_bytes qualifier)
+{
+	return pg_verify_mbstr(PG_UTF8, (const char *) qualifier.data, (int) qualifier.len, true);
+}
+
+/* If the family's rows have the same qualifiers, "sales2024" and "col0001" are names. */
+static bool
+qualifier_looks_like_date_or_id(rc_bytes qualifier, bool is_dense_family)
 {
 	size_t		digits = 0;
 
@@ -33,7 +44,15 @@ qualifier_looks_like_date_or_id(rc_bytes qualifier)
 			return true;
 		digits += isdigit(qualifier.data[i]) != 0;
 	}
-	return digits >= MIN_DIGITS_IN_DATE_OR_ID;
+	return digits > 0 && (digits == qualifier.len ||
+						  digits >= MIN_DIGITS_IN_DATE_OR_ID + (is_dense_family && !isdigit(qualifier.data[0])));
+}
+
+/* Do at least half of the family's rows have the qualifier?  One row of two is no evidence. */
+static bool
+is_dense(const HtableSampledColumn *column, const HtableSampledFamily *family)
+{
+	return column->evidence.values * 2 >= family->rows && column->evidence.values >= Min(family->rows, 2);
 }
 
 static bool
@@ -64,34 +83,110 @@ htable_family_columns(const HtableSample *sample, rc_bytes family, rc_bytes pref
 	return columns;
 }
 
-List *
-htable_data_columns(const HtableSample *sample, const HtableSampledFamily *family)
+/*
+ * Returns the columns whose qualifiers are binary data.  Some binary numbers are text by chance; they resemble another
+ * in their first byte, length and frequency.
+ */
+static List *
+binary_data_columns(List *candidates)
 {
-	List	   *all = htable_family_columns(sample, family->name, htable_text_bytes(""));
+	const HtableSampledColumn *commonest[UCHAR_MAX + 1] = {0};
+	List	   *data = NIL;
+	ListCell   *lc;
+
+	foreach(lc, candidates)
+	{
+		const HtableSampledColumn *column = lfirst(lc);
+		const HtableSampledColumn **model = &commonest[column->name.qualifier.data[0]];
+
+		if (!is_utf8(column->name.qualifier) && (*model == NULL || (*model)->evidence.values < column->evidence.values))
+			*model = column;
+	}
+	foreach(lc, candidates)
+	{
+		HtableSampledColumn *column = lfirst(lc);
+		rc_bytes	name = column->name.qualifier;
+		const HtableSampledColumn *model = commonest[name.data[0]];
+
+		if (!is_utf8(name) ||
+			(model != NULL && name.len == model->name.qualifier.len &&
+			 column->evidence.values <= 2 * model->evidence.values))
+			data = lappend(data, column);
+	}
+	return list_length(data) >= MIN_ID_QUALIFIERS_FOR_MAP ? data : NIL;
+}
+
+/* Returns the columns, of those that are not known to be data yet, whose qualifiers are dates, identifiers or tags. */
+static List *
+text_data_columns(List *candidates, const HtableSampledFamily *family, bool is_dense_family)
+{
+	bool		is_cut = family->is_cut && !family->has_binary_data;
+	List	   *all = NIL;
 	List	   *data = NIL;
 	List	   *data_or_rare = NIL;
-	int			rare;
+	List	   *data_or_sparse = NIL;
+	ListCell   *lc;
+
+	foreach(lc, candidates)
+	{
+		HtableSampledColumn *column = lfirst(lc);
+		bool		is_id = qualifier_looks_like_date_or_id(column->name.qualifier, is_dense_family);
+
+		if (column->is_data)
+			continue;
+		all = lappend(all, column);
+		if (is_id)
+			data = lappend(data, column);
+		if (is_id || column->evidence.values * RARE_QUALIFIER_ONE_IN_N_ROWS <= family->rows)
+			data_or_rare = lappend(data_or_rare, column);
+		if (is_id || !is_dense(column, family))
+			data_or_sparse = lappend(data_or_sparse, column);
+	}
+	if (list_length(all) - list_length(data_or_rare) >
+		(is_cut ? MIN_SAME_TYPE_QUALIFIERS_FOR_MAP : MaxHeapAttributeNumber))
+		return all;
+	if (list_length(data_or_sparse) - list_length(data) >= MIN_SPARSE_QUALIFIERS_FOR_MAP)
+		return data_or_sparse;
+	if (list_length(data_or_rare) > list_length(data) &&
+		list_length(data_or_rare) >= MIN_SAME_TYPE_QUALIFIERS_FOR_MAP && columns_have_common_type(data_or_rare))
+		return data_or_rare;
+	return list_length(data) >= MIN_ID_QUALIFIERS_FOR_MAP ? data : is_cut ? all : NIL;
+}
+
+static void
+mark_as_data(List *columns)
+{
+	ListCell   *lc;
+
+	foreach(lc, columns)
+		((HtableSampledColumn *) lfirst(lc))->is_data = true;
+}
+
+void
+htable_find_data_columns(const HtableSample *sample, HtableSampledFamily *family)
+{
+	List	   *all = htable_family_columns(sample, family->name, htable_text_bytes(""));
+	List	   *candidates = NIL;
+	List	   *binary;
+	int			dense = 0;
+	bool		is_dense_family;
+	bool		numbers_columns;
 	ListCell   *lc;
 
 	foreach(lc, all)
-	{
-		HtableSampledColumn *column = lfirst(lc);
-
-		if (qualifier_looks_like_date_or_id(column->name.qualifier))
-			data = lappend(data, column);
-		if (qualifier_looks_like_date_or_id(column->name.qualifier) ||
-			column->evidence.values * RARE_QUALIFIER_ONE_IN_N_ROWS <= family->rows)
-			data_or_rare = lappend(data_or_rare, column);
-	}
-	if (list_length(all) - list_length(data_or_rare) > (family->is_cut ? MIN_SAME_TYPE_QUALIFIERS_FOR_MAP :
-														MaxHeapAttributeNumber))
-		return all;
-	rare = list_length(data_or_rare) - list_length(data);
-	if (rare >= MIN_RARE_QUALIFIERS_FOR_MAP ||
-		(rare > 0 && list_length(data_or_rare) >= MIN_SAME_TYPE_QUALIFIERS_FOR_MAP &&
-		 columns_have_common_type(data_or_rare)))
-		return data_or_rare;
-	return list_length(data) >= MIN_ID_QUALIFIERS_FOR_MAP ? data : family->is_cut ? all : NIL;
+		dense += is_dense(lfirst(lc), family);
+	is_dense_family = family->rows > 1 && dense * 2 > list_length(all);
+	numbers_columns = sample->is_phoenix || (is_dense_family && list_length(all) <= HTABLE_FEW_QUALIFIERS);
+	foreach(lc, all)
+		if (((HtableSampledColumn *) lfirst(lc))->name.qualifier.len > (numbers_columns ? MAX_COLUMN_NUMBER_BYTES : 0))
+			candidates = lappend(candidates, lfirst(lc));
+	binary = binary_data_columns(candidates);
+	family->has_binary_data = binary != NIL;
+	mark_as_data(binary);
+	mark_as_data(text_data_columns(candidates, family, is_dense_family));
+	foreach(lc, all)
+		if (((HtableSampledColumn *) lfirst(lc))->is_data)
+			family->data = lappend(family->data, lfirst(lc));
 }
 
 /*

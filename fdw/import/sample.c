@@ -110,6 +110,7 @@ add_cell(Sampler *sampler, const HtableSampledFamily *family, const rc_cell *cel
 	{
 		/* the key was a view into the row */
 		column->name.qualifier = htable_bytes_copy(cell->qualifier);
+		column->is_data = false;
 		memset(&column->evidence, 0, sizeof(column->evidence));
 	}
 	htable_evidence_add(&column->evidence, htable_bytes_copy(cell->value));
@@ -387,7 +388,10 @@ read_pass(Sampler *sampler, int rows, bool *is_complete)
 	return sampler->wants_versions && sampler->read.max_versions == 1 ? read_pass(&older, rows, is_complete) : RC_OK;
 }
 
-/* HBase keeps each family in its own files, so a rare one is found without reading the others. */
+/*
+ * HBase keeps each family in its own files, so a rare one is found without reading the others.  Only such a read tells
+ * an empty family from one that the user may not read.
+ */
 static rc_status
 read_rare_families(Sampler *sampler)
 {
@@ -401,14 +405,15 @@ read_rare_families(Sampler *sampler)
 		rc_status	status;
 		bool		ignored = false;
 
-		if (family->rows * 2 >= rows)
+		if (family->rows * 2 >= rows || (family->rows > 0 && sampler->sample->is_complete))
 			continue;
 		sampler->read.columns = &column;
 		sampler->mapping.families = &family->name;
 		sampler->read.ncolumns = sampler->mapping.nfamilies = 1;
 		status = read_pass(sampler, rows, &ignored);
 		sampler->read.columns = NULL;
-		if (status != RC_OK && status != RC_ACCESS_DENIED)
+		family->is_denied = status == RC_ACCESS_DENIED;
+		if (status != RC_OK && !family->is_denied)
 			return status;
 	}
 	return RC_OK;
@@ -442,7 +447,7 @@ take(Sampler *sampler, int rows)
 	if (sample->rows > 0)
 		qsort(sample->key.seen, sample->rows, sizeof(rc_bytes), htable_bytes_order);
 	list_families(sampler);
-	return sample->is_complete ? RC_OK : read_rare_families(sampler);
+	return read_rare_families(sampler);
 }
 
 HtableSample *
@@ -477,5 +482,8 @@ htable_sample_make(HtableConnection *connection, const char *table_name, const H
 		htable_evidence_classify(&sample->columns[i]->evidence, sample->columns[i]->name.qualifier);
 	htable_sample_allow_for_postgres(sample);
 	htable_evidence_find_null_strings(sample);
+	sample->is_phoenix = htable_sample_has_phoenix_marker(sample);
+	for (int i = 0; i < list_length(sample->families); i++)
+		htable_find_data_columns(sample, list_nth(sample->families, i));
 	return sample;
 }

@@ -35,6 +35,7 @@ typedef struct HtableSampledColumn
 {
 	HtableCellName name;
 	HtableEvidence evidence;
+	bool		is_data;		/* The qualifier seems to be data, such as a day or a tag, and not a column's name. */
 	uint32		hash;			/* hash value for the hash table in sample.c */
 	char		status;			/* entry status for the hash table in sample.c */
 } HtableSampledColumn;
@@ -44,6 +45,9 @@ typedef struct HtableSampledFamily
 	rc_bytes	name;
 	int64		rows;			/* number of sampled rows with cells in this family */
 	bool		is_cut;			/* Some row had more cells in this family than the sample read. */
+	bool		is_denied;		/* HBase does not let the user read this family. */
+	List	   *data;			/* the HtableSampledColumns with is_data, in order */
+	bool		has_binary_data;	/* Some of these have qualifiers that are not UTF-8. */
 } HtableSampledFamily;
 
 typedef struct HtableSample
@@ -53,6 +57,7 @@ typedef struct HtableSample
 	/* The table descriptor was unreadable, so the sample may have missed column families. */
 	bool		may_lack_families;
 	bool		is_moved;		/* A column family has the attribute of htable_move. */
+	bool		is_phoenix;		/* The table has Apache Phoenix's row marker. */
 	bool		is_packed;		/* The row marker is a packed cell. */
 	bool		may_be_postgres;	/* The table is, or may be, in encoding "postgres". */
 	List	   *families;		/* HtableSampledFamily, sorted by name; includes families without rows */
@@ -81,6 +86,9 @@ extern void htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence
  */
 extern void htable_evidence_classify(HtableEvidence *evidence, rc_bytes name);
 extern void htable_evidence_classify_key(HtableEvidence *evidence, bool is_part);
+
+/* Detects a type that the column ":qualifier" may have, from the qualifiers of all sampled columns. */
+extern HtableEvidence htable_evidence_of_qualifiers(const HtableSample *sample);
 
 /* Are all sampled values those of a row marker? */
 static inline bool
@@ -131,8 +139,11 @@ extern void htable_report_encoding_postgres(const HtableSample *sample, const ch
 /* Returns the HtableSampledColumns of a family whose qualifiers begin with the prefix, in order. */
 extern List *htable_family_columns(const HtableSample *sample, rc_bytes family, rc_bytes prefix);
 
-/* Returns the HtableSampledColumns of a family whose qualifiers seem to be data and belong in a map, in order. */
-extern List *htable_data_columns(const HtableSample *sample, const HtableSampledFamily *family);
+/* So many qualifiers of a family are few: they can be read as columns, even if they seem to be data. */
+#define HTABLE_FEW_QUALIFIERS	50
+
+/* Sets `data` and `has_binary_data` of a family, and `is_data` of its columns. */
+extern void htable_find_data_columns(const HtableSample *sample, HtableSampledFamily *family);
 
 /*
  * Returns a qualifier prefix that distinguishes the columns `map_columns` from the family's others, or an empty prefix.
@@ -173,7 +184,15 @@ typedef struct HtableDeclaration
 	List	   *maps;			/* HtableDeclaredMap; the cells of a map are not among `columns` */
 	List	   *names;			/* column names chosen so far */
 	HtableEvidence values;		/* sampled values of all cells, for a table with one row per cell (shape "cells") */
+	HtableEvidence qualifiers;	/* their qualifiers, if types are detected and all are data; else zeros */
+	List	   *incomplete;		/* HtableSampledFamily whose `data` neither columns nor a map can show */
 } HtableDeclaration;
+
+/* Does the sample have Apache Phoenix's row marker? */
+extern bool htable_sample_has_phoenix_marker(const HtableSample *sample);
+
+/* Should the table have shape "cells" instead of the default, since all its qualifiers are data? */
+extern bool htable_sample_needs_cells(const HtableSample *sample, const HtableImportOptions *options);
 
 extern HtableDeclaration *htable_declare(const HtableSample *sample,
 										 const HtableImportOptions *options);
@@ -189,6 +208,9 @@ extern char *htable_declare_table(const HtableDeclaration *declaration, const ch
 
 /* Escapes a qualifier for the option `column`. */
 extern char *htable_declare_qualifier(rc_bytes qualifier);
+
+/* Names some HtableSampledFamily for a message, as in `column families "a", "b"`. */
+extern char *htable_declare_family_names(const List *families);
 
 /* Returns "family:qualifier" as text for a message. */
 extern char *htable_declare_cell_name(const HtableCellName *name);

@@ -119,7 +119,7 @@ for (
 
 $t->htool("fill\t$late\tcf\t1000\t0\t3000\tk%04d\ta/1", "fill\t$late\tcf\t1000\t1500\t2100\tk%04d\tmiddle/1",
 	cell($late, 'k1234x', 'rare:b', 'b'));
-like(imported($late), qr/left out column family "unused"/, 'an empty family is named');
+like(imported($late), qr/a map for column family "unused"/, 'an empty family is named');
 is(value(qq{SELECT count(*), count(middle), count(b) FROM "$late"}), '3001|600|1',
 	'the middle of a region and a family of one row are sampled');
 like(imported($_), qr/matches no table.*meant "$late"/s, "$_ matches nothing") for lc $late, "default:$late";
@@ -133,7 +133,7 @@ $t->htool(map {
 		cell($maps, "k$_", 'tags:owner', 'o'), cell($maps, "k$_", 'mixed:d_' . (20240100 + $_), pack 'q>', $_),
 		cell($maps, "k$_", 'tags:' . ('a' .. 'zz')[$_], 'x'))
 } 1 .. 30);
-like(imported($maps), qr/family "days" .* seem to be data/, 'a plain import names qualifiers that are data');
+like(imported($maps), qr/families "days", .* seem to be data/, 'a plain import names qualifiers that are data');
 imported($maps, "types 'detect'");
 is(value("SELECT * FROM $maps WHERE days->>'20240102' = '-2'"),
 	'k2|n|o|{"20240102": -2}|{"d_20240102": 2}|{"c": "x", "owner": "o"}', 'they become maps');

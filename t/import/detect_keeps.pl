@@ -190,7 +190,7 @@ like(detect(", shape 'versions'"), qr/from a sample.*^z text/ms, 'many versions 
 
 # ---- undeclared cells ----
 
-detect('', cells_of(n => sub { $_ }, m_1 => sub { 'x' }, _ => sub { 'x' }));
+detect(", columns 'qualifiers'", cells_of(n => sub { $_ }, m_1 => sub { 'x' }, _ => sub { 'x' }));
 said(q{ALTER FOREIGN TABLE t DROP m_1, ADD m jsonb OPTIONS (column 'cf:m_*')});
 my $check = "SELECT * FROM htable_check_table('t', NULL)";
 unlike(said($check), qr/no column/, 'columns, maps and the row marker are declared cells');

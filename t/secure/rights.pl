@@ -64,6 +64,18 @@ is($db->selectrow_array(q{SET ROLE tap_rights_clara; SELECT count(*) FROM both_f
 	3, 'who sees a part of it scans the table');
 $db->do('ROLLBACK');
 
+# ---- a family that cannot be seen ----
+
+my $hidden = $t->table('hidden');
+$t->htool("create\t$hidden\ta;b;c", "grant\talice\t$hidden\t-\t-\tC",
+	(map { "grant\talice\t$hidden\t$_\t-\tR" } qw(a c)), map { put($hidden, 'k', $_, 'q', 'v') } qw(a b));
+$db->do($_) for 'BEGIN', 'GRANT CREATE ON SCHEMA shared TO tap_rights_alice',
+	'GRANT USAGE ON FOREIGN SERVER hbase TO tap_rights_alice', 'SET ROLE tap_rights_alice',
+	qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($hidden) FROM SERVER hbase INTO shared OPTIONS (source 'hbase')};
+is($db->selectrow_array("SELECT to_json(h) FROM $hidden h"), '{"id":"k","q":"v","c":null}',
+	'an import declares an empty family, but not one that the user may not read');
+$db->do('ROLLBACK');
+
 # ---- rows that cannot be seen ----
 
 for my $mode (qw(through transaction))
