@@ -360,11 +360,10 @@ extern rc_filter *rc_filter_qualifier(const rc_host *host, rc_compare op, rc_byt
 extern rc_filter *rc_filter_qualifier_prefixes(const rc_host *host, const rc_bytes *prefixes, size_t n);
 
 /*
- * ColumnRangeFilter: keeps the cells whose qualifiers lie in a range, which has no end if `max` is NULL.  It seeks to
+ * ColumnRangeFilter: keeps the cells with qualifiers from `min` to `max`, or to the end if that is NULL.  It seeks to
  * the first.  In a reverse scan, a FilterList compares the places of such seeks the wrong way round.
  */
-extern rc_filter *rc_filter_qualifier_range(const rc_host *host, rc_bytes min, bool min_inclusive, const rc_bytes *max,
-											bool max_inclusive);
+extern rc_filter *rc_filter_qualifier_range(const rc_host *host, rc_bytes min, const rc_bytes *max);
 
 /* Selects each row with the probability `chance`. */
 extern rc_filter *rc_filter_random_rows(const rc_host *host, float chance);

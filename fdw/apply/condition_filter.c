@@ -223,7 +223,7 @@ filter_of_span(const rc_netrow *net)
 		least = htable_bytes_compare(name, least) < 0 ? name : least;
 		greatest = htable_bytes_compare(name, greatest) > 0 ? name : greatest;
 	}
-	return rc_filter_qualifier_range(host, least, true, &greatest, true);
+	return htable_filter_seeking_range(host, least, &greatest);
 }
 
 /*

@@ -147,11 +147,9 @@ htable_filterplan_merge(HtableTest *test)
 }
 
 HtableRangeSet *
-htable_filterplan_qualifier_ranges(const HtableTest *test, const HtableTest **rest)
+htable_filterplan_qualifier_ranges(const HtableTest *test)
 {
-	List	   *own = NIL;
-	List	   *others = NIL;
-	HtableRangeSet *set;
+	HtableRangeSet *set = htable_ranges_all();
 	ListCell   *lc;
 
 	foreach(lc, append_test_flattened(NIL, TEST_ALL, unconstify(HtableTest *, test)))
@@ -159,13 +157,8 @@ htable_filterplan_qualifier_ranges(const HtableTest *test, const HtableTest **re
 		const HtableColumn *column = single_column_of_test(lfirst(lc));
 
 		if (column != NULL && column->kind == HTABLE_COLUMN_QUALIFIER)
-			own = lappend(own, lfirst(lc));
-		else
-			others = lappend(others, lfirst(lc));
+			set = htable_ranges_intersect(set, byte_ranges_passing_test(lfirst(lc)));
 	}
-	if (own == NIL || (set = byte_ranges_passing_test(test_join(TEST_ALL, own)))->nranges == 0)
-		return NULL;
-	*rest = others != NIL ? test_join(TEST_ALL, others) : NULL;
 	return set;
 }
 
@@ -173,9 +166,10 @@ const HtableTest *
 htable_filterplan_limit_to_sign(const HtableTest *test, const HtableColumn *qualifier, bool is_negative)
 {
 	static const uint8 least_negative[] = {HIGHBIT};
-	HtableTest *sign = test_compare(qualifier, is_negative ? RC_GREATER_OR_EQUAL : RC_LESS,
-									(rc_bytes) {least_negative, sizeof(least_negative)});
-	const HtableTest *both = test != NULL ? test_join(TEST_ALL, list_make2(unconstify(HtableTest *, test), sign)) : sign;
+	HtableTest *limited = test_compare(qualifier, is_negative ? RC_GREATER_OR_EQUAL : RC_LESS,
+									   (rc_bytes) {least_negative, sizeof(least_negative)});
 
-	return htable_filterplan_qualifier_ranges(both, &(const HtableTest *) {NULL}) != NULL ? both : NULL;
+	if (test != NULL)
+		limited = test_join(TEST_ALL, list_make2(unconstify(HtableTest *, test), limited));
+	return htable_filterplan_qualifier_ranges(limited)->nranges > 0 ? limited : NULL;
 }

@@ -45,7 +45,8 @@ cells_of_current_sign(SignStage *stage, const rc_row *whole)
 {
 	size_t		n = 0;
 
-	while (n < whole->ncells && (whole->cells[n].qualifier.len == 0 || !IS_HIGHBIT_SET(*whole->cells[n].qualifier.data)))
+	while (n < whole->ncells &&
+		   (whole->cells[n].qualifier.len == 0 || !IS_HIGHBIT_SET(whole->cells[n].qualifier.data[0])))
 		n++;
 	stage->row = *whole;
 	stage->row.cells += stage->is_negative ? n : 0;

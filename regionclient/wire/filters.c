@@ -365,10 +365,12 @@ rc_filter_qualifier_prefixes(const rc_host *host, const rc_bytes *prefixes, size
 	rc_buf		message;
 
 	rc_buf_init(&message, host);
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0, greatest = 0; i < n; i++)
 	{
 		size_t		first = 0;
 
+		if (rc_bytes_compare(prefixes[i], prefixes[greatest]) > 0)
+			first = greatest = i;
 		/* the server refuses a repeated prefix */
 		while (!rc_bytes_equal(prefixes[first], prefixes[i]))
 			first++;
@@ -382,17 +384,17 @@ rc_filter_qualifier_prefixes(const rc_host *host, const rc_bytes *prefixes, size
 }
 
 rc_filter *
-rc_filter_qualifier_range(const rc_host *host, rc_bytes min, bool min_inclusive, const rc_bytes *max, bool max_inclusive)
+rc_filter_qualifier_range(const rc_host *host, rc_bytes min, const rc_bytes *max)
 {
 	rc_filter  *filter = NULL;
 	rc_buf		message;
 
 	rc_buf_init(&message, host);
 	rc_field_put_bytes(&message, MIN_COLUMN, min);
-	rc_field_put_varint(&message, MIN_INCLUSIVE, min_inclusive);
+	rc_field_put_varint(&message, MIN_INCLUSIVE, true);
 	if (max != NULL)
 		rc_field_put_bytes(&message, MAX_COLUMN, *max);
-	rc_field_put_varint(&message, MAX_INCLUSIVE, max_inclusive);
+	rc_field_put_varint(&message, MAX_INCLUSIVE, true);
 	if (!message.failed)
 		filter = compare_new(host, QUALIFIER_RANGE, RC_EQUAL, rc_buf_bytes(&message));
 	rc_buf_free(&message);

@@ -44,13 +44,13 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 # The HBase tables that a page expects, with the family "d", and those that it creates.
 my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], history => ['event_log'],
 	indexes => ['by_customer'], import => [qw(shop trip)], pushdown => ['sale'],
-	tables => [qw(visitor reading point trace)], transactions => ['stock'], writes => ['person']);
+	tables => [qw(visitor reading point trace click)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (README => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
 	'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
 	moves => ['event_2026_12'], moving => [qw(orders purchase shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
-	transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
+	'wide-rows' => ['profile'], transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (

@@ -79,6 +79,12 @@ $db->do(q{INSERT INTO inbox VALUES ('b', 1, 'old')}) for 1, 2;
 $db->do(q{DELETE FROM inbox WHERE k = 'b'});
 is(outcome($db, q{SELECT v FROM inbox WHERE k = 'b'}), '', 'DELETE uncovers no overwritten value');
 
+$db->do($_) for "CREATE FOREIGN TABLE named ($key, q text OPTIONS (column ':qualifier') COLLATE \"C\", v text"
+	. " OPTIONS (column ':value')) $table, family 'm', shape 'cells')", q{INSERT INTO named VALUES ('c', 'x', 'old')},
+	q{DELETE FROM few WHERE k = 'c'}, q{INSERT INTO named VALUES ('c', '', 'new')};
+is(outcome($db, q{SELECT v FROM named WHERE k = 'c' AND q > 'a'}), '',
+	'a seek does not skip the delete marker behind a cell without a qualifier');
+
 is(declare_cells('refused', 'm', @$_[ 0, 1 ]), $_->[2], "a qualifier of type $_->[0] with $_->[1] is refused")
 	for [ 'float8', q{encoding 'binary'}, 'HV004' ], [ 'int', q{encoding 'ordered'}, '22023' ],
 	[ 'int', q{null ''}, '22023' ], [ 'text', q{"order" 'desc'}, '22023' ];
