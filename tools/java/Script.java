@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.apache.hadoop.hbase.TableName;
 import org.apache.hadoop.hbase.client.Connection;
+import org.apache.hadoop.hbase.client.Table;
 import org.apache.hadoop.hbase.util.Bytes;
 
 /**
@@ -28,6 +29,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * put       TABLE ROW FAMILY QUALIFIER TS|- VALUE
  * delete    TABLE ROW FAMILY|- QUALIFIER|- TS|-    row, family or all versions of a column
  * delete-version TABLE ROW FAMILY QUALIFIER|- TS|-   exactly one version of a column (TS "-": the newest) or family
+ * increment TABLE ROW FAMILY QUALIFIER AMOUNT TIMES   so many Increments, one after the other
  * fill      TABLE FAMILY TS FROM BEHIND KEY COLUMN...   a row for each number n, see fill()
  * random    TABLE SEED                             writes and prints typed values, see RandomTable
  * flush     TABLE
@@ -174,6 +176,7 @@ final class Script implements Closeable {
         }
         switch (word[0]) {
             case "namespace": tables.namespace(word[1]); break;
+            case "increment": increment(word); break;
             case "random": new RandomTable(Long.parseLong(word[2])).write(writer, table(word), out); break;
             case "load": tables.load(table(word), word[2], true); break;
             case "unload": tables.load(table(word), word[2], false); break;
@@ -247,6 +250,15 @@ final class Script implements Closeable {
                 long by = Long.parseLong(column[1]);
                 writer.put(table(word), key, family, Bytes.toBytes(column[0]), ts,
                     Bytes.toBytes(Long.toString(word[i].contains("/") ? n / by : n % by)));
+            }
+        }
+    }
+
+    private void increment(String[] word) throws IOException {
+        try (Table table = connection.getTable(table(word))) {
+            for (int i = Integer.parseInt(word[6]); i > 0; i--) {
+                table.incrementColumnValue(Escapes.bytes(word[2]), Escapes.bytes(word[3]), Escapes.bytes(word[4]),
+                    Long.parseLong(word[5]));
             }
         }
     }
