@@ -4,6 +4,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.Optional;
 import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.StorageStatistics;
 import org.apache.hadoop.hbase.KeyValue;
 import org.apache.hadoop.hbase.client.Get;
 import org.apache.hadoop.hbase.coprocessor.ObserverContext;
@@ -29,7 +30,9 @@ public final class ColdMeter implements RegionCoprocessor, RegionObserver {
     @Override
     @SuppressWarnings({"rawtypes", "unchecked"})
     public void preGetOp(ObserverContext context, Get get, List cells) {
-        long bytes = FileSystem.getGlobalStorageStatistics().get("hdfs").getLong("bytesRead");
+        // A standalone HBase has no HDFS.
+        StorageStatistics hdfs = FileSystem.getGlobalStorageStatistics().get("hdfs");
+        long bytes = hdfs == null ? 0 : hdfs.getLong("bytesRead");
         cells.add(new KeyValue(get.getRow(), Bytes.toBytes("f"), new byte[0],
             Bytes.add(Bytes.toBytes(bytes), Bytes.toBytes(handlerNanos()), Bytes.toBytes(rpcs()))));
         context.bypass();
