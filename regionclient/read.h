@@ -162,6 +162,7 @@ typedef struct rc_read
 	size_t		fetch_factor;	/* multiplies that setting, if it applies; 0 means 1 */
 	int			scan_concurrency;
 	bool		whole;			/* all rows will be consumed, so do not start with small batches */
+	uint32_t	first_rows;		/* rows of the first of those batches; 0 for the default */
 	bool		may_stop_early; /* for rc_probes: any row may be the last one consumed, so do not read ahead */
 
 	/*

@@ -338,6 +338,7 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	spec->limit = read->limit;
 	spec->store_limit = read->store_limit;
 	spec->whole = read->whole;
+	spec->first_rows = read->first_rows;
 	spec->dense = read->dense;
 	spec->any_order = read->any_order;
 	spec->scan_window = read->scan_window;
