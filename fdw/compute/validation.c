@@ -15,16 +15,6 @@
  */
 #define SUMMABLE_INT64_REGEX	"(?:\\x00{4}|\\xFF{4}).{4}"
 
-static char *
-regex_matching_literal_bytes(rc_bytes bytes)
-{
-	StringInfo	out = makeStringInfo();
-
-	for (size_t i = 0; i < bytes.len; i++)
-		appendStringInfo(out, "\\x%02X", bytes.data[i]);
-	return out->data;
-}
-
 /* ---- cells ---- */
 
 bool
@@ -50,7 +40,7 @@ htable_filter_for_invalid_cells(const HtableColumn *column, bool sum, HtableHost
 	const char *value = sum ? SUMMABLE_INT64_REGEX : htable_regex_of_decodable_values(column, "");
 
 	if (column->codec->null_form.len > 0)
-		value = psprintf("%s|%s", value, regex_matching_literal_bytes(column->codec->null_form));
+		value = psprintf("%s|%s", value, htable_regex_of_bytes(column->codec->null_form));
 	return make_cell_regex_filter(column,
 								  psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""),
 								  false, host);
@@ -61,7 +51,7 @@ htable_not_null_filter(const HtableColumn *column, HtableHost *host)
 {
 	if (column->codec->null_form.len > 0)
 		return make_cell_regex_filter(column,
-									  psprintf("^%s\\z", regex_matching_literal_bytes(column->codec->null_form)),
+									  psprintf("^%s\\z", htable_regex_of_bytes(column->codec->null_form)),
 									  false, host);
 	return htable_codec_empty_is_null(column->codec) ? make_cell_regex_filter(column, "^.", true, host) :
 		(rc_bytes) {NULL, 0};
@@ -118,7 +108,7 @@ key_part_regex(const HtableKeyPart *part, bool decoded)
 			/* Only a terminator that begins with an ASCII byte cannot begin inside a character. */
 			if (codec->width > 0 || codec->null_form.data != NULL || IS_HIGHBIT_SET(part->terminator.data[0]))
 				return NULL;
-			return variable_length_key_part_regex(part, decoded, regex_matching_literal_bytes(part->terminator));
+			return variable_length_key_part_regex(part, decoded, htable_regex_of_bytes(part->terminator));
 		case HTABLE_PART_PHOENIX:
 			return phoenix_key_part_regex(part, decoded);
 		case HTABLE_PART_ORDERED:
@@ -136,14 +126,14 @@ htable_regex_of_decodable_keys(const HtableMapping *mapping, const Bitmapset *de
 	/* No pattern can test whether a salt byte matches its key. */
 	if (mapping->options->salt_buckets > 0)
 		return NULL;
-	appendStringInfo(out, "^%s", regex_matching_literal_bytes(mapping->key_prefix));
+	appendStringInfo(out, "^%s", htable_regex_of_bytes(mapping->key_prefix));
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		const char *part = key_part_regex(&mapping->keys[i], bms_is_member(i, decoded_parts));
 
 		if (part == NULL)
 			return NULL;
-		appendStringInfo(out, "%s%s", part, regex_matching_literal_bytes(mapping->keys[i].terminator));
+		appendStringInfo(out, "%s%s", part, htable_regex_of_bytes(mapping->keys[i].terminator));
 	}
 	appendStringInfoString(out, "\\z");
 	return out->data;

@@ -13,7 +13,7 @@
  *
  * A part is also fixed if it is computed from parts that are.  What is left
  * to PostgreSQL then gets a second chance, as a superset: with a skip scan,
- * or as the source of a computed part.
+ * as the source of a computed part, or else as a filter on the row key.
  */
 #include "clause_common.h"
 
@@ -651,6 +651,9 @@ classify_all(HtableClauseContext *cx, HtableClauses *result, bool may_skip)
 {
 	int			n = list_length(result->rinfos);
 	HtableClause *alone = palloc(sizeof(HtableClause) * Max(n, 1));
+	const HtableRelInfo *info = cx->rel->fdw_private;
+	bool		may_filter = htable_enable_key_filter && cx->mapping == info->mapping &&
+		cx->mapping->options->can->filters;
 
 	result->clauses = palloc(sizeof(HtableClause) * Max(n, 1));
 	result->single = palloc0(sizeof(bool) * Max(cx->mapping->nkeys, 1));
@@ -665,18 +668,28 @@ classify_all(HtableClauseContext *cx, HtableClauses *result, bool may_skip)
 	if (may_skip)
 		choose_skip(cx, result, alone);
 
+	/* A key filter would make HBase read the families that it spares in the rows that fail a value filter. */
+	for (int i = 0; i < n && cx->mapping->nfamilies > 1; i++)
+		may_filter &= alone[i].target != HTABLE_TARGET_CELLS;
 	/* once more, without the right sides of what was left out */
 	cx->exprs = NIL;
 	for (int i = 0; i < n; i++)
 	{
 		HtableClause settled = result->clauses[i];
+		HtableClause *clause = &result->clauses[i];
+		bool		fits_filter = may_filter && is_on_key(&alone[i]) &&
+			intVal(linitial(alone[i].cond)) == HTABLE_COND_PART &&
+			htable_regex_before_key_part(cx->mapping, intVal(lsecond(alone[i].cond))) != NULL;
 
-		if (settled.state != HTABLE_CLAUSE_LOCAL)
-			result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i));
-		result->clauses[i].state = settled.state;
-		result->clauses[i].skips = settled.skips;
+		if (settled.state != HTABLE_CLAUSE_LOCAL || fits_filter)
+			*clause = classify_one(cx, list_nth(result->rinfos, i));
+		clause->state = settled.state;
+		clause->skips = settled.skips;
+		clause->also_filters = fits_filter && settled.skips && result->skip->levels != NIL && !info->analyzed;
+		if (settled.state == HTABLE_CLAUSE_LOCAL && fits_filter)
+			*clause = htable_clause_pushed(HTABLE_CLAUSE_SUPERSET, HTABLE_TARGET_KEY_FILTER, clause->cond);
 		if (settled.skips)
-			result->clauses[i].reason = result->skip->levels != NIL ? "skip scan" : "computed key part";
+			clause->reason = result->skip->levels != NIL ? "skip scan" : "computed key part";
 	}
 }
 

@@ -16,6 +16,7 @@ typedef enum TestKind
 	TEST_STAND_IN,				/* the cell may be a MOB reference instead of its value */
 	TEST_EXISTS,				/* the row has the cell */
 	TEST_MISSING,				/* the row lacks the cell */
+	TEST_KEY,					/* the row key matches `pattern`; tested only by HBase, since the clause is rechecked */
 	TEST_ALL,					/* AND: all members pass */
 	TEST_ONE					/* OR: at least one member passes */
 } TestKind;
@@ -26,6 +27,7 @@ struct HtableTest
 	const HtableColumn *column;
 	rc_compare	op;				/* for TEST_COMPARE: the comparison operator */
 	rc_bytes	value;			/* for TEST_COMPARE: the bytes that the cell is compared with */
+	const char *pattern;		/* for TEST_KEY */
 	int			nmembers;		/* for TEST_ALL and TEST_ONE: number of member tests */
 	HtableTest **members;
 	rc_filter **filters;		/* array for the members' filters, filled when they are built */

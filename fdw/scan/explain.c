@@ -246,10 +246,11 @@ skipped_parts(const HtableScanDesc *desc)
 	return skip != NIL ? list_nth(skip, HTABLE_SKIP_LEVELS) : NIL;
 }
 
-/* Shows the parts of the key that no clause fixes, but that the scan computes or looks for. */
+/* Shows the parts of the key that give no key range by themselves, but that the scan computes, finds or tests. */
 static void
 explain_parts(const HtableScanDesc *desc, ExplainState *es)
 {
+	Bitmapset  *filtered = htable_pushdown_parts(htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER));
 	StringInfoData out;
 	ListCell   *lc;
 
@@ -263,6 +264,11 @@ explain_parts(const HtableScanDesc *desc, ExplainState *es)
 		append_part(&out, desc->mapping, lfirst_int(lc));
 	if (out.len > 0)
 		ExplainPropertyText("HBase Skip Scan", out.data, es);
+	resetStringInfo(&out);
+	for (int i = bms_next_member(filtered, -1); i >= 0; i = bms_next_member(filtered, i))
+		append_part(&out, desc->mapping, i);
+	if (out.len > 0)
+		ExplainPropertyText("HBase Key Filter", out.data, es);
 	resetStringInfo(&out);
 	for (int i = 0; i < htable_plan_distinct_parts(desc); i++)
 		append_part(&out, desc->mapping, i);

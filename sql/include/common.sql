@@ -17,6 +17,7 @@ END $$;
 -- What becomes of each clause of a query: exact, superset or local with the reason.
 CREATE FUNCTION clauses(query text) RETURNS text LANGUAGE sql AS $$
   SELECT coalesce(string_agg(CASE WHEN c ~ ': (key range|all keys|time range|value filter|columns), exact$' THEN 'exact'
+                                  WHEN c ~ ': key filter, superset, checked again$' THEN 'key filter'
                                   WHEN c ~ ': (key range|all keys|time range|value filter|columns), superset, checked again$' THEN 'superset'
                                   ELSE substring(c FROM ': (local, [^:]*)$') END, '; '), '-')
   FROM jsonb_path_query(plan_of(query, ''), 'strict $.**."Clauses"[*]') AS j, LATERAL (SELECT j #>> '{}' AS c) AS t

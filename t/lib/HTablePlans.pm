@@ -104,7 +104,7 @@ sub random_settings
 		(map { ("enable_$_" => $off->(0.5)) } qw(material memoize partitionwise_join partitionwise_aggregate)),
 		(map { ("enable_$_" => $off->(0.15)) } qw(seqscan sort hashagg async_append parallel_append partition_pruning)),
 		(map { ("htable_fdw.enable_$_" => $off->(0.1)) }
-			qw(lookup_join key_range value_filter key_order limit skip_scan projection)),
+			qw(lookup_join key_range value_filter key_order limit skip_scan projection key_filter)),
 		(map { $_ => $workers ? 0 : 'DEFAULT' }
 			qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size min_parallel_index_scan_size)),
 		parallel_leader_participation => $off->(0.5),

@@ -503,6 +503,7 @@ my @feature_patterns = (
 	[ 'order of the key without a sort' => qr/\A(?:(?!Sort)[\s\S])*HBase Direction: reversed/ ],
 	[ 'time range' => qr/time range\b/ ],
 	[ 'value filter' => qr/value filter\b/ ],
+	[ 'key filter' => qr/key filter\b/ ],
 	[ 'columns by condition' => qr/: columns, / ],
 	[ 'no values of cells' => qr/HBase Values: left out/ ],
 	[ 'scans that workers share' => qr/Parallel Foreign Scan/ ],

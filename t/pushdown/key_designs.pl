@@ -1,4 +1,4 @@
-# key_designs.pl - skip scans, computed key parts and the option "key" give the rows of a local table,
+# key_designs.pl - skip scans, key filters, computed key parts and the option "key" give the rows of a local table,
 # and read only the keys that match.
 #
 #	HTABLE_TEST_SEED		decides the declarations, rows and statements
@@ -128,6 +128,7 @@ sub on_part
 	my ($part) = @_;
 	my ($name, $x, $y) = ($part->{name}, map { pick(@{ $part->{values} }) } 1, 2);
 	my $equal = $x =~ /^NULL/ ? "$name IS NULL" : "$name = $x";
+	return "starts_with($name, $x)" if $x =~ /::text$/ && chance(0.2);
 	return pick(($equal) x 4, "$name IN ($x, $y)", "($equal OR $name = $y)", "$name " . pick(qw(< <= > >=)) . " $x",
 		"$name BETWEEN $x AND $y");
 }
@@ -187,10 +188,16 @@ foreach my $round (1 .. $rounds)
 	seem_large(map { $_->{name} } @parts);
 	$db->do('SET enable_hashjoin = off; SET enable_mergejoin = off');
 	my @statements = random_statements(@parts);
-	$seen{$_}++
-		for map { "@{ $db->selectcol_arrayref('EXPLAIN ' . s/\{T\}/far/r) }" =~ /HBase (Skip Scan|Computed Key)/g }
-			@statements;
-	my @wrong = map { difference($_) } @statements;
+	my @wrong;
+	foreach my $skips (qw(on off))
+	{
+		$db->do("SET htable_fdw.enable_skip_scan = $skips");
+		$seen{$_}++
+			for map { /HBase (Skip Scan|Computed Key|Key Filter)/g }
+				map { @{ $db->selectcol_arrayref('EXPLAIN ' . s/\{T\}/far/r) } } @statements;
+		push @wrong, map { difference($_) } @statements;
+	}
+	$db->do('SET htable_fdw.enable_skip_scan = ' . pick(qw(on off)));
 
 	# Also compare inside a transaction, whose uncommitted rows have key values that are not in HBase yet.
 	$db->do('BEGIN');
@@ -198,13 +205,13 @@ foreach my $round (1 .. $rounds)
 	push @wrong, map { difference($_) } random_statements(@parts),
 		'UPDATE {T} SET n = n + 100 WHERE ' . random_condition(\@parts) . ' RETURNING n',
 		'DELETE FROM {T} WHERE ' . random_condition(\@parts) . ' RETURNING n';
-	$db->do('COMMIT; RESET enable_hashjoin; RESET enable_mergejoin');
+	$db->do('COMMIT; RESET enable_hashjoin; RESET enable_mergejoin; RESET htable_fdw.enable_skip_scan');
 	push @wrong, difference('SELECT * FROM {T}');
 	push @failures, "round $round: ($columns) key $key, " . ($options // 'a prefix') . ": $wrong[0]" if @wrong;
 	$db->do("DELETE FROM $own") if $options;
 }
 is(join("\n", grep { defined } @failures[ 0 .. 4 ]), q{}, "$rounds random declarations behave as local tables");
-cmp_ok($seen{$_} // 0, '>', $rounds, "... and many statements show $_") for 'Skip Scan', 'Computed Key';
+cmp_ok($seen{$_} // 0, '>', $rounds, "... and many statements show $_") for 'Skip Scan', 'Computed Key', 'Key Filter';
 
 # ---- skip scans ----
 
@@ -228,7 +235,7 @@ $db->do(q{BEGIN; ALTER FOREIGN TABLE far OPTIONS (ADD past_reads 'error'); SET L
 is(outcome($db, $join), 'SQLSTATE 0A000', '... and is checked as a read if it finds nothing');
 $db->do('ROLLBACK');
 $db->do('SET htable_fdw.enable_skip_scan = off');
-is(shown($week, 'Skip Scan', 'Rows'), 'none, 10000', 'with the switch off the whole table is read');
+is(shown($week, 'Skip Scan', 'Rows Examined'), 'none, 10000', 'with the switch off the whole table is read');
 $db->do('RESET htable_fdw.enable_skip_scan');
 
 $db->do(q{ALTER FOREIGN TABLE far OPTIONS (ADD full_scan 'error', ADD parallel_workers '2')});
@@ -281,7 +288,7 @@ same(q{UPDATE {T} SET id = 'moved' WHERE id = 'u7' AND at = 3 RETURNING hash},
 	'UPDATE of the source computes the part again');
 same(q{SELECT n FROM {T} WHERE id = 'moved'}, '... where the row is found');
 $db->do('SET htable_fdw.enable_computed_key = off');
-is(shown($one, 'Computed Key', 'Rows'), 'none, 2000', 'with the switch off the whole table is read');
+is(shown($one, 'Computed Key', 'Scan'), 'none, full table', 'with the switch off the whole table is read');
 $db->do('RESET htable_fdw.enable_computed_key');
 
 declare('id int, at int, n int, bucket int GENERATED ALWAYS AS (100 / id % 4) STORED', 'bucket, at, id');
@@ -303,8 +310,9 @@ both('INSERT INTO {T} SELECT i, i FROM generate_series(0, 19) AS i');
 $db->do("CREATE USER MAPPING FOR $_ SERVER hbase") for $owner, $reader;
 $db->do("GRANT SELECT ON far TO $owner, $reader; ALTER FUNCTION spread OWNER TO $owner");
 $db->do('PREPARE by_id AS SELECT n FROM far WHERE id IN (-1, 6)');
-is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key', 'Rows') } $owner, $reader, 'NONE'),
-	'bucket, 1 none, 20 none, 20', 'the function of an ordinary role is run only for that role');
+is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key', 'Key Filter') }
+		$owner, $reader, 'NONE'),
+	'bucket, none none, id none, id', 'the function of an ordinary role is run only for that role');
 $db->do('ALTER FUNCTION spread OWNER TO CURRENT_USER');
 is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key') } $reader, 'NONE'),
 	'bucket bucket', '... and that of a superuser for all');

@@ -1,5 +1,5 @@
 # keyparts.pl - predicates on a row key part give the rows of a local table, whatever part precedes it: each type in
-# each encoding, including values that have several encoded forms.
+# each encoding, including values that have several encoded forms.  So do key filters, on such a part and behind it.
 use strict;
 use warnings;
 
@@ -65,6 +65,15 @@ sub answers
 	return @answers;
 }
 
+sub wrong_answers
+{
+	my @statements = @_;
+	return map {
+		my ($far, $near) = answers($_);
+		$far ne $near || $near =~ /ERROR/ ? "$_: $far, not $near" : ()
+	} @statements;
+}
+
 sub statements
 {
 	my ($value, $other) = @_;
@@ -78,6 +87,7 @@ sub statements
 		"DELETE FROM {T} WHERE a = $value AND b < 2 RETURNING n");
 }
 
+my $filtered = 0;
 foreach my $number (0 .. $#cases)
 {
 	my ($declared, $encoding, $options, $stored) = @{ $cases[$number] };
@@ -85,11 +95,11 @@ foreach my $number (0 .. $#cases)
 	my ($values, @others) = @{ $types{$declared} };
 	my $second = $encoding eq 'phoenix' ? 'phoenix' : 'binary';
 	$options //= q{};
-	$db->do($_) for 'DROP FOREIGN TABLE IF EXISTS far', 'DROP TABLE IF EXISTS near',
+	my $create =
 		"CREATE FOREIGN TABLE far (a $type OPTIONS (column ':key', encoding '$encoding'$options) $collation NOT NULL,"
 		. " b int OPTIONS (column ':key', encoding '$second') NOT NULL, n int NOT NULL) SERVER hbase"
-		. " OPTIONS (table_name '$table', family 'f', key_prefix '$number#', write_mode 'transaction',"
-		. " use_remote_estimate 'off')",
+		. " OPTIONS (table_name '$table', family 'f', write_mode 'transaction', use_remote_estimate 'off'";
+	$db->do($_) for 'DROP FOREIGN TABLE IF EXISTS far', 'DROP TABLE IF EXISTS near', "$create, key_prefix '$number#')",
 		'CREATE TABLE near (LIKE far)',
 		"INSERT INTO near SELECT a::$type, b, 10 * i + b FROM unnest(ARRAY["
 		. join(', ', map { "'$_'" } @{ $stored // $values }) . '])'
@@ -98,14 +108,19 @@ foreach my $number (0 .. $#cases)
 	my @wrong;
 	foreach my $as ($type, @others)
 	{
-		foreach my $sql (map { statements("'$_'::$as", "'$values->[-1]'::$as") } @{$values})
-		{
-			my ($far, $near) = answers($sql);
-			push @wrong, "$sql: $far, not $near" if $far ne $near || $near =~ /ERROR/;
-		}
+		push @wrong, wrong_answers(map { statements("'$_'::$as", "'$values->[-1]'::$as") } @{$values});
 	}
+	push @wrong, wrong_answers(map { "SELECT n FROM {T} WHERE $_" } 'b = 2', 'b IN (1, 3)', 'b > 1');
 	is(join("\n", grep { defined } @wrong[ 0 .. 4 ]), q{}, "behind $type in encoding $encoding$options");
+
+	$db->do($_) for 'DROP FOREIGN TABLE far', "$create, key 'b, a', key_prefix '$number%')",
+		'INSERT INTO far SELECT * FROM near';
+	@wrong = wrong_answers(map { ("SELECT n FROM {T} WHERE a = $_", "SELECT n FROM {T} WHERE a >= $_",
+		"SELECT n FROM {T} WHERE a < $_") } map { "'$_'::$type" } @{$values});
+	is(join("\n", grep { defined } @wrong[ 0 .. 4 ]), q{}, '... and on it as the last part');
+	$filtered++ if explain_text($db, "SELECT n FROM far WHERE a = '$values->[0]'") =~ /Key Filter/;
 }
+cmp_ok($filtered, '>', 0.8 * @cases, 'most of these parts have a key filter');
 
 # An UPDATE by key needs no scan, unless the value corresponds to more row keys than can be listed.
 foreach my $encoding (qw(binary ordered phoenix))
