@@ -652,8 +652,7 @@ classify_all(HtableClauseContext *cx, HtableClauses *result, bool may_skip)
 	int			n = list_length(result->rinfos);
 	HtableClause *alone = palloc(sizeof(HtableClause) * Max(n, 1));
 	const HtableRelInfo *info = cx->rel->fdw_private;
-	bool		may_filter = htable_enable_key_filter && cx->mapping == info->mapping &&
-		cx->mapping->options->can->filters;
+	bool		may_filter = htable_enable_key_filter && cx->mapping == info->mapping;
 
 	result->clauses = palloc(sizeof(HtableClause) * Max(n, 1));
 	result->single = palloc0(sizeof(bool) * Max(cx->mapping->nkeys, 1));
@@ -676,20 +675,22 @@ classify_all(HtableClauseContext *cx, HtableClauses *result, bool may_skip)
 	for (int i = 0; i < n; i++)
 	{
 		HtableClause settled = result->clauses[i];
-		HtableClause *clause = &result->clauses[i];
-		bool		fits_filter = may_filter && is_on_key(&alone[i]) &&
-			intVal(linitial(alone[i].cond)) == HTABLE_COND_PART &&
-			htable_regex_before_key_part(cx->mapping, intVal(lsecond(alone[i].cond))) != NULL;
+		bool		is_unserved = settled.state == HTABLE_CLAUSE_LOCAL ||
+			(settled.skips && result->skip->levels != NIL && !info->analyzed);
 
-		if (settled.state != HTABLE_CLAUSE_LOCAL || fits_filter)
-			*clause = classify_one(cx, list_nth(result->rinfos, i));
-		clause->state = settled.state;
-		clause->skips = settled.skips;
-		clause->also_filters = fits_filter && settled.skips && result->skip->levels != NIL && !info->analyzed;
-		if (settled.state == HTABLE_CLAUSE_LOCAL && fits_filter)
-			*clause = htable_clause_pushed(HTABLE_CLAUSE_SUPERSET, HTABLE_TARGET_KEY_FILTER, clause->cond);
+		if (settled.state != HTABLE_CLAUSE_LOCAL)
+			result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i));
+		result->clauses[i].state = settled.state;
+		result->clauses[i].skips = settled.skips;
 		if (settled.skips)
-			clause->reason = result->skip->levels != NIL ? "skip scan" : "computed key part";
+			result->clauses[i].reason = result->skip->levels != NIL ? "skip scan" : "computed key part";
+		if (!may_filter || !is_unserved || !cx->mapping->options->can->filters || !is_on_key(&alone[i]) ||
+			intVal(linitial(alone[i].cond)) != HTABLE_COND_PART ||
+			htable_regex_before_key_part(cx->mapping, intVal(lsecond(alone[i].cond))) == NULL)
+			continue;
+		if (!settled.skips)
+			result->clauses[i] = htable_clause_pushed(HTABLE_CLAUSE_SUPERSET, HTABLE_TARGET_KEY_FILTER, NIL);
+		result->clauses[i].filters = true;
 	}
 }
 

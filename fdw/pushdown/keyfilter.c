@@ -74,11 +74,10 @@ htable_keyfilter_make(List *cond, const HtableMapping *mapping, const HtableValu
 	{
 		rc_bytes	end = !range->has_upper ? (rc_bytes) {0} :
 			htable_bytes_join(range->upper, htable_bytes_view("", range->upper_inclusive ? 1 : 0));
-		rc_bytes	same = {range->lower.data, 0};
+		rc_bytes	same = {range->lower.data, 0};	/* begins both bounds: a literal, at which most keys fail */
 
 		if (Max(range->lower.len, end.len) > MAX_BYTES_OF_BOUND)
 			return test;
-		/* The bytes with which both bounds begin are a literal, at which most keys fail. */
 		while (same.len < Min(range->lower.len, end.len) && same.data[same.len] == end.data[same.len])
 			same.len++;
 		appendStringInfo(arms, "|%s(?=%s)", htable_regex_of_bytes(same), regex_at_least(range->lower, same.len));

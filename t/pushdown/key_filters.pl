@@ -131,6 +131,11 @@ foreach my $sql (q{SELECT * FROM versions WHERE usr = 'u7'}, q{SELECT * FROM cel
 
 # ---- where there is no filter ----
 
+my $newest = "$search ORDER BY at DESC LIMIT 1";
+$db->do('SET enable_sort = off');
+is(filters($newest), 'usr', 'a short reverse scan has the filter');
+$db->do(q{UPDATE pg_class SET reltuples = 1e6 WHERE oid = 'far'::regclass});
+like(plan_of($db, $newest, 'VERBOSE'), qr/local, a long descending scan/, '... and a long one does not');
 $db->do(qq{CREATE FOREIGN TABLE two ($key, n int OPTIONS (encoding 'binary'), m int OPTIONS (column 'g:m'))}
 	. " SERVER hbase OPTIONS (table_name '$others', family 'e')");
 is(filters(q{SELECT m FROM two WHERE usr = 'u7'}), 'usr', 'a table of two families has the filter');
