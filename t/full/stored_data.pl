@@ -352,7 +352,8 @@ for (map { ([ $_, 'before' ], [ $_, 'after' ]) } qw(1.6 1.7 1.8 1.9 1.10 1.11))
 		is($pg->value($by_year), '{0,2}', 'writes maintain the index');
 		ok($pg->follows('book', 'book_here'), 'the mirror follows');
 		$pg->run('CREATE TABLE recent PARTITION OF event DEFAULT; INSERT INTO event VALUES (2), (20)');
-		unlike(plan_of($pg->db, 'DELETE FROM old', 'VERBOSE'), qr/exclusive/, 'a shared moved table stays shared');
+		is(!!(plan_of($pg->db, 'DELETE FROM old', 'VERBOSE') =~ /exclusive/), !!is_from($version, '1.9'),
+			'a moved table stays shared, unless its move has packed it');
 		is($pg->value('SELECT sum(id) FROM event'), 23, 'the partitioned table is read and written');
 		is(state_of($pg->db, 'CREATE TABLE remark (book int REFERENCES book); INSERT INTO remark VALUES (-1)'),
 			'23503', 'a foreign key can be added');
