@@ -34,7 +34,7 @@ scripts_alone    servers,tools,htool  groups alone and alone_long of t/schedule
 previous_release servers              the last release's manual against today's library, after the changelog's steps
 costs            servers              RPCs, examined rows and bytes of random statements, against the last release
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
-packed           servers,tools        the scripts of moves, indexes, keys and declarations, on packed tables
+packed           servers,tools        the twins on packed tables, and the scripts of moves on tables in cells
 mvcc             servers,tools        the twins of declarations, indexes and keys, also in old snapshots
 clients          servers              applications of SQLAlchemy and Django
 django           servers              the backend of clients/django, installed by pip, with the oldest and the newest Django
@@ -329,18 +329,22 @@ suite_exclusive_writes() {
     HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 combinations unanswered
 }
 
-# The scripts that are left out name the cells of a moved table.  The parts move_programs, application_keys and
-# exclusive_transfers also obey HTABLE_TEST_LAYOUT.
+# Each script gets the layout that it does not have by default.  exclusive_transfers also obeys HTABLE_TEST_LAYOUT.
 suite_packed() {
-    HTABLE_TEST_LAYOUT=packed HTABLE_TEST_DECLARATIONS=300 HTABLE_TEST_TRANSACTIONS=300 tests_queue 2 \
-        declarations index_twins key_twins parents round_trip copy_out \
+    HTABLE_TEST_LAYOUT=packed suite_twins
+    HTABLE_TEST_LAYOUT=cells tests_queue 2 parents round_trip copy_out \
         move_safety move_migrations move_dependents moved_partitions parent_guards own_indexes index_order \
         key_privileges every_option mirror_rows
 }
 
 suite_mvcc() {
-    HTABLE_TEST_LAYOUT=packed HTABLE_TEST_MVCC=on HTABLE_TEST_DECLARATIONS=300 HTABLE_TEST_TRANSACTIONS=300 \
-        HTABLE_TEST_ROUNDS=9 tests_queue 2 declarations index_twins key_twins snapshot_reads
+    HTABLE_TEST_LAYOUT=packed HTABLE_TEST_MVCC=on HTABLE_TEST_ROUNDS=${HTABLE_TEST_ROUNDS:-9} suite_twins snapshot_reads
+}
+
+# suite_twins [NAME...]: runs the scripts that compare tables with local twins, and these.
+suite_twins() {
+    HTABLE_TEST_DECLARATIONS=${HTABLE_TEST_DECLARATIONS:-300} \
+        HTABLE_TEST_TRANSACTIONS=${HTABLE_TEST_TRANSACTIONS:-300} tests_queue 2 declarations index_twins key_twins "$@"
 }
 
 suite_recovery() { tests_queue 1 full/recovery; }
