@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableRpcs qw(least_of rpcs_of);
 use HTableTest qw(put sqlstate_of explain_text wait_for how_many release_is_before);
+use HTableUnsent;
 use HTableUtils qw(state_of);
 use File::Temp;
 use POSIX ();
@@ -306,13 +307,14 @@ SKIP:
 	$t->htool("create\t$many\tcf");
 	declare('many', $columns, table_name => $many, insert_mode => 'upsert');
 
-	# Insert one key through two foreign servers: COMMIT's check for existing rows cannot foresee that conflict.
+	# COMMIT cannot foresee that a table refuses all timestamps.  Its shape makes the COMMIT shared in any case.
+	my $refusing = $t->table('refusing');
+	$t->htool("create\t$refusing\tcf", join "\t", 'attribute', $refusing, HTableUnsent::TIMESTAMP_LIMIT, -10**9);
 	$t->make_server($db, 'second');
-	$db->do("CREATE FOREIGN TABLE again ($columns)"
-		. " SERVER second OPTIONS (table_name '$many', family 'cf', row_marker 'cf:_')");
-	$db->do("ALTER FOREIGN TABLE many OPTIONS (row_marker 'cf:_')");
+	$db->do(q{CREATE FOREIGN TABLE refusing (id text OPTIONS (column ':key'), at bigint OPTIONS (column ':timestamp'),}
+		. " t text) SERVER second OPTIONS (table_name '$refusing', family 'cf', shape 'versions')");
 	$db->do($_) for 'BEGIN', "INSERT INTO many SELECT i, 'x' FROM generate_series(1, 115000) i",
-		"INSERT INTO again VALUES ('1', 'y')";
+		"INSERT INTO refusing VALUES ('1', extract(epoch FROM now()) * 1000, 'y')";
 	is(state_of($db, 'COMMIT'), '40003', 'a COMMIT fails after more than 100 000 rows');
 	is($db->selectrow_array("SELECT outcome FROM htable_last_commit() AS c (server) WHERE server = 'second'"),
 		'not written', '... and lists the row that has failed');
