@@ -322,10 +322,12 @@ suite_scale_out() {
 }
 
 # The scripts that are left out count conditions, disturb them by other programs, or expect partly written COMMITs.
+# Those that write one HBase table in several modes run without mvcc, which refuses that.
 suite_exclusive_writes() {
-    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 transactions concurrent_upserts bulk_loads bulk_order insert dml \
-        like_local atomic early_failures local_wal privileges lost_updates timestamps kept_values update_key \
-        shortcuts timed_upserts upserts lockmodes locks temp_space migrations merge_forms unique_keys
+    HTABLE_TEST_EXCLUSIVE=1 HTABLE_TEST_MVCC=off tests_queue 2 transactions bulk_loads bulk_order dml lost_updates \
+        timestamps shortcuts local_wal kept_values timed_upserts temp_space
+    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 concurrent_upserts insert like_local atomic early_failures privileges \
+        update_key upserts lockmodes locks migrations merge_forms unique_keys
     HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 combinations unanswered
 }
 
