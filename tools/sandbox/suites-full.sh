@@ -244,7 +244,7 @@ suite_django() {
     dir=$(mktemp -d)
     cp -R "$ROOT/clients/django" "$dir/source"
     if { /usr/bin/python3 -m venv --system-site-packages "$dir/venv" &&
-        "$dir/venv/bin/python" -m pip install "$dir/source" psycopg; } >"$log" 2>&1 9>&-; then
+        "$dir/venv/bin/python" -m pip install "$dir/source" 'psycopg>=3.1.8'; } >"$log" 2>&1 9>&-; then
         TEST_PYTHON=$dir/venv/bin/python TEST_DJANGO_ENGINE=htable_django tests_queue 1 django_backend django_story
     else
         say "pip could not install clients/django; log: $log"
