@@ -60,13 +60,16 @@ my $own = $t->table('own');
 $t->htool("create\t$own\ta");
 $db->do("CREATE FOREIGN TABLE own (k text, v text) SERVER hbase OPTIONS (table_name '$own', key 'k', family 'a',"
 	. " insert_mode 'upsert', exclusive 'true'); GRANT ALL ON own TO PUBLIC");
-for ([ '', '42501 0' ], [ R => '42501 0' ], [ W => 'a 2' ])
+# With mvcc, COMMIT reads the rows that it replaces.
+for ([ '', '42501 0' ], [ R => '42501 0' ], [ W => '42501 0' ], [ W => 'a 2', q{mvcc 'off'} ])
 {
-	my ($permission, $expected) = @$_;
+	my ($permission, $expected, $option) = @$_;
+	$db->do("ALTER FOREIGN TABLE own OPTIONS ($option)") if $option;
 	my $who = $permission eq 'R' ? 'alice' : 'nobody';
 	$t->htool("grant\t$who\t$own\ta\t-\t$permission") if $permission;
 	is(counted("tap_rights_$who", 'off', q{INSERT INTO own VALUES ('a', 'x'), ('b', 'x') RETURNING k}) . ' '
-		. counted('NONE', 'off', 'SELECT count(*) FROM own'), $expected, "permission '$permission' blocks nobody");
+		. counted('NONE', 'off', 'SELECT count(*) FROM own'), $expected,
+		"permission '$permission' blocks nobody" . ($option ? " with $option" : ''));
 }
 
 $db->do('DROP OWNED BY tap_rights_alice, tap_rights_nobody');
