@@ -269,6 +269,15 @@ sub send_by_statements
 	});
 }
 
+sub set_worker_processes
+{
+	my ($count) = @_;
+	return if $pg->value('SHOW max_worker_processes') == $count;
+	$pg->run("ALTER SYSTEM SET max_worker_processes = $count");
+	$pg->stop;
+	return $pg->start;
+}
+
 my $standby;
 
 sub fail_over
@@ -304,12 +313,7 @@ for my $round (0 .. ($ENV{HTABLE_TEST_UNATTENDED} // 30) - 1)
 
 	# Mirrors and standbys need worker processes, so only three kinds of failures also happen without any.
 	my $has_no_worker = $round % 18 >= 6 && $round % 18 <= 8;
-	if ($has_no_worker != ($pg->value('SHOW max_worker_processes') == 0))
-	{
-		$pg->run('ALTER SYSTEM SET max_worker_processes = ' . ($has_no_worker ? 0 : 8));
-		$pg->stop;
-		$pg->start;
-	}
+	set_worker_processes($has_no_worker ? 0 : 8);
 	$standby = synchronous_standby() if $name eq 'a failover';
 	$cluster->revive;
 	my $logged = length $pg->logged;
@@ -339,7 +343,11 @@ note(sprintf 'the longest wait was %.1f s', $longest / 1000);
 %stored = map { $_ => 1 } receipts();
 is(join(' ', grep { !$stored{$_} } logged('booked')), '',
 	'all ' . logged('booked') . ' acknowledged COMMITs are among them');
-ok($pg->follows('incoming', 'incoming_here'), 'the mirror has their rows');
+set_worker_processes(8);
+
+# A region server may still abort after the last stall, and a query waits only two seconds for it.
+ok(eventually(sub { $cluster->revive_begin; eval { $pg->differences('incoming', 'incoming_here') == 0 } }),
+	'the mirror has their rows') or diag $@, $pg->mirror('incoming_here', 'htable_mirrors::text');
 
 $cluster->finish;
 $pg->finish;
