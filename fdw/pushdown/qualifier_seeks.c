@@ -55,7 +55,7 @@ shorten_names(rc_bytes *names, size_t n, size_t len)
 }
 
 rc_filter *
-htable_filter_seeking_names(const rc_bytes *names, size_t n, int gets)
+htable_filter_seeking_names(const rc_host *host, const rc_bytes *names, size_t n, int gets)
 {
 	rc_bytes   *prefixes = palloc_extended(2 * (n + 1) * sizeof(rc_bytes), MCXT_ALLOC_HUGE);
 	size_t		len = MAX_SOUGHT_BYTES;
@@ -74,5 +74,5 @@ htable_filter_seeking_names(const rc_bytes *names, size_t n, int gets)
 			prefixes[nprefixes++] = with_zeros(prefixes[i], i == 0 ? Min(len, sizeof(zeros)) : 1);
 	}
 	qsort(prefixes, nprefixes, sizeof(rc_bytes), htable_bytes_order);
-	return rc_filter_qualifier_prefixes(&htable_arena, prefixes, nprefixes);
+	return rc_filter_qualifier_prefixes(host, prefixes, nprefixes);
 }
