@@ -50,7 +50,8 @@ my %CREATES = (README => ['book'], clients => ['product'], indexes => [qw(accoun
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
 	moves => ['event_2026_12'], moving => [qw(orders purchase shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
-	'wide-rows' => ['profile'], transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
+	'wide-rows' => ['profile'],
+	transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (

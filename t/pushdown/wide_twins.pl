@@ -104,7 +104,8 @@ sub declare
 	my $table = "SERVER hbase OPTIONS (table_name '$hbase', family 'f', key_prefix '$prefix', write_mode '$mode'";
 	return $db->do(<<~"END");
 		CREATE SCHEMA $prefix; SET search_path = $prefix;
-		CREATE FOREIGN TABLE wide ($key, q $base OPTIONS (column ':qualifier'@{[ $options && ", $options" ]}) $collation,
+		CREATE FOREIGN TABLE wide ($key,
+			q $base OPTIONS (column ':qualifier'@{[ $options && ", $options" ]}) $collation,
 			v bigint OPTIONS (column ':value', encoding 'binary')) $table, shape 'cells');
 		CREATE FOREIGN TABLE stamps ($key, at bigint OPTIONS (column ':timestamp')) $table, shape 'cells');
 		CREATE FOREIGN TABLE whole ($key, absent text) $table);

@@ -13,7 +13,7 @@ use Test::More;
 my $t = HTableTest->begin('counter_upserts');
 my $db = $t->connect;
 my $hbase = $t->table('all');
-$t->htool("create\t$hbase\tc;d;r");
+$t->htool("create\t$hbase\tc;d,TTL=3600;r");
 
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
 my $table = "SERVER hbase OPTIONS (table_name '$hbase', write_mode 'through', encoding 'binary'";
@@ -24,7 +24,8 @@ $db->do(<<~"END");
 	CREATE FOREIGN TABLE page ($key, n bigint, m bigint, title text, small int) $table, family 'r');
 	CREATE FOREIGN TABLE marked ($key, n bigint NOT NULL) $table, family 'c', row_marker 'c:_');
 	CREATE FOREIGN TABLE checked ($key, n bigint NOT NULL CHECK (n < 5)) $table, family 'c');
-	CREATE FOREIGN TABLE stamped ($key, $value, at bigint OPTIONS (column ':timestamp')) $table, shape 'cells', family 'd');
+	CREATE FOREIGN TABLE stamped ($key, $value, at bigint OPTIONS (column ':timestamp'))
+		$table, shape 'cells', family 'd');
 	CREATE VIEW positive AS SELECT * FROM daily WHERE n > 0 WITH CHECK OPTION;
 	SET client_min_messages = error
 	END
@@ -56,10 +57,13 @@ for my $switch (qw(on off))
 	is(outcome($db, daily("VALUES ($k, 'x', 1), ($k, 'y', 1), ($k, 'x', 1)")) . ' ' . $add->('x', 0),
 		'SQLSTATE 21000 0', 'so is a counter that is named twice');
 
-	$t->htool(put($hbase, $switch, 'd', 'ahead', "\0" x 8, (time + 3600) * 1000), put($hbase, $switch, 'd', 'short', 'x'));
+	$t->htool(put($hbase, $switch, 'd', 'ahead', "\0" x 8, (time + 3600) * 1000),
+		put($hbase, $switch, 'd', 'short', 'x'));
 	is($add->('ahead', 5), 5, 'a counter may be ahead of the clock');
 	$db->do("DELETE FROM daily WHERE k = $k AND q = 'ahead'");
 	is(join(' ', map { $add->('ahead', 1) } 1, 2), '1 2', '... and its delete marker hides no later increment');
+	$t->htool(put($hbase, $switch, 'd', 'expired', "\1" x 8, (time - 7200) * 1000));
+	is($add->('expired', 1), 1, 'an expired counter begins again');
 	like($add->('short', 1), qr/^SQLSTATE/, 'a cell of another length is an error');
 	$t->htool("delete\t$hbase\t$switch\td\tshort\t-");
 
@@ -69,8 +73,8 @@ for my $switch (qw(on off))
 	is(outcome($db, "SELECT n, title FROM page WHERE k LIKE '%$switch'"), '-1,NULL; 2,kept',
 		'a declared column is created in a new row, and in one that lacks it');
 	$db->do("INSERT INTO marked VALUES ($k, 4) ON CONFLICT (k) DO UPDATE SET n = marked.n + 4") for 1, 2;
-	is(outcome($db, "SELECT q FROM anywhere WHERE k = $k AND f = 'c'") . outcome($db, "SELECT n FROM marked WHERE k = $k"),
-		'_; n8', 'a new row gets its marker');
+	is(outcome($db, "SELECT q FROM anywhere WHERE k = $k AND f = 'c'")
+		. outcome($db, "SELECT n FROM marked WHERE k = $k"), '_; n8', 'a new row gets its marker');
 	is(outcome($db, "INSERT INTO anywhere VALUES ($k, 'c', 'n', 1), ($k, 'r', 'n', 1) ON CONFLICT (k, f, q)"
 		. ' DO UPDATE SET n = anywhere.n + EXCLUDED.n RETURNING f, n'), 'c,9; r,3', 'the family may be a column');
 }

@@ -29,8 +29,8 @@ declare_cells('inbox', 'm', 'bigint', q{encoding 'binary', "order" 'desc'});
 declare_cells('series', 's', 'int', q{encoding 'binary'});
 $db->do("INSERT INTO $_ SELECT 'a', i, repeat('x', 100) FROM generate_series(-2, 9997) i") for qw(inbox series);
 $db->do(<<~"END");
-	CREATE FOREIGN TABLE few ($key, first text OPTIONS (column 'm:\\x7F\\xFF\\xFF\\xFF\\xFF\\xFF\\xFF\\xFE'), absent text)
-		$table, family 'm');
+	CREATE FOREIGN TABLE few ($key, first text OPTIONS (column 'm:\\x7F\\xFF\\xFF\\xFF\\xFF\\xFF\\xFF\\xFE'),
+		absent text) $table, family 'm');
 	SET client_min_messages = error
 	END
 $t->htool("flush\t$hbase");
@@ -121,7 +121,8 @@ for my $mode (qw(transaction through))
 }
 $db->do('RESET htable_fdw.write_mode');
 is(written_members(q{INSERT INTO session VALUES ({K}, '{"theme": "light"}')}
-		. ' ON CONFLICT (k) DO UPDATE SET attr = session.attr || EXCLUDED.attr'), 'theme,light', 'an upsert merges too');
+		. ' ON CONFLICT (k) DO UPDATE SET attr = session.attr || EXCLUDED.attr'),
+	'theme,light', 'an upsert merges too');
 
 $t->finish;
 done_testing();
