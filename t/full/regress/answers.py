@@ -16,7 +16,9 @@ Row = tuple[str | None, ...]
 ADDED_KEY = re.compile("htkk*")
 
 # Matches notices that are not compared: only foreign tables raise them, or they name the harness's objects.
-NOT_SHARED = re.compile("drop cascades to|other objects|(existing rows of|skipped scanning) foreign table")
+NOT_SHARED = re.compile(
+    "drop cascades to|other objects|(existing rows of|skipped scanning) foreign table|does not get the index"
+)
 
 # Known refusals of foreign tables (docs/limits.md, and PostgreSQL's manual): a message pattern for each SQLSTATE.
 REFUSED = {
@@ -30,7 +32,7 @@ REFUSED = {
     "0A000": "cannot execute MERGE|constraints are not supported on foreign tables|WHERE CURRENT OF"
     '|rows of foreign table ".*" have no |key column ".*" cannot be changed|key column ".*" of foreign table'
     "|cannot move a row out of foreign partition|cannot PREPARE a transaction|cannot (attach|create) foreign"
-    "|TABLESAMPLE clause|transition tuples from child foreign tables",
+    "|cannot create unique constraint on relation|TABLESAMPLE clause|transition tuples from child foreign tables",
     "HV004": r"cannot have type (money|reg\w+|oid|xid)",
     "22023": "row key of foreign table .* must not be empty",
     "55000": "cursor can only scan forward|portal .* cannot be run",
