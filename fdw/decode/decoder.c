@@ -70,6 +70,9 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 
 		if (column == NULL)
 			continue;
+		/* A cell with a qualifier of another type must not count as a row, whatever the query uses of it. */
+		wanted |= column == mapping->qualifier && column->on_bad == HTABLE_ON_BAD_ERROR &&
+			column->typid != TEXTOID && column->typid != VARCHAROID && column->typid != BYTEAOID;
 		if (wanted)
 			decoder->attnos = bms_add_member(decoder->attnos, i + 1);
 		if (wanted && column->codec != NULL && htable_codec_finer_unit(column->codec) != NULL)

@@ -89,6 +89,16 @@ store_part(HtableDecoder *decoder, const HtableWanted *wanted, const rc_cell *ce
 	}
 }
 
+/* Returns -1 if the row has only this version of the cell's column. */
+static int64
+time_of_other_version(const rc_row *row, const rc_cell *cell)
+{
+	if (cell > row->cells && htable_cell_order(cell - 1, cell) == 0)
+		return (int64) cell[-1].timestamp;
+	return cell + 1 < row->cells + row->ncells && htable_cell_order(cell, cell + 1) == 0 ?
+		(int64) cell[1].timestamp : -1;
+}
+
 bool
 htable_shape_cells_store(HtableDecoder *decoder, TupleTableSlot *slot)
 {
@@ -108,7 +118,7 @@ htable_shape_cells_store(HtableDecoder *decoder, TupleTableSlot *slot)
 	htable_shape_store_as_of(decoder, slot);
 	htable_feed_begin(decoder);
 	htable_feed_cell(decoder, cell);
-	htable_feed_finish(decoder, slot);
+	htable_feed_finish(decoder, slot, decoder->target != NULL ? time_of_other_version(decoder->row, cell) : -1);
 	for (int i = 0; i < decoder->nwanted; i++)
 		store_part(decoder, &decoder->wanted[i], cell, slot);
 	return true;

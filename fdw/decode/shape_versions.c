@@ -113,6 +113,6 @@ htable_shape_versions_store(HtableDecoder *decoder, TupleTableSlot *slot)
 		htable_feed_cell(decoder, &decoder->row->cells[version->cell]);
 		store_cell(decoder, version, slot);
 	}
-	htable_feed_finish(decoder, slot);
+	htable_feed_finish(decoder, slot, -1);
 	return true;
 }

@@ -47,6 +47,6 @@ extern void htable_feed_row(const HtableDecoder *decoder, TupleTableSlot *slot);
  */
 extern void htable_feed_begin(const HtableDecoder *decoder);
 extern void htable_feed_cell(const HtableDecoder *decoder, const rc_cell *cell);
-extern void htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot);
+extern void htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot, int64 others);
 
 #endif							/* HTABLE_TARGET_H */

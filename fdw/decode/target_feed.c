@@ -141,8 +141,8 @@ htable_feed_cell(const HtableDecoder *decoder, const rc_cell *cell)
 }
 
 void
-htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot)
+htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot, int64 others)
 {
 	if (decoder->target != NULL)
-		slot->tts_tid = htable_rowstore_finish(decoder->store, -1, 0);
+		slot->tts_tid = htable_rowstore_finish(decoder->store, others, 0);
 }

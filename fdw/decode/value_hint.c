@@ -29,7 +29,8 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	if (is_binary ? !has_wrong_length && !is_string :
 		codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_HIVE)
 		return;
-	if (column->kind != HTABLE_COLUMN_KEY && (value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
+	if (column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_QUALIFIER &&
+		(value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
 		errhint("If such a cell means NULL, add the option null '%s' to the column or table.",
 				value.len == 0 ? "" : "null");
 	else if (!is_binary && codec->format == NULL && geterrcode() == ERRCODE_INVALID_TEXT_REPRESENTATION &&

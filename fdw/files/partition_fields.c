@@ -93,7 +93,7 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 	{
 		for (int i = 0; i < table->nfields; i++)
 		{
-			HtablePartitionField field = !copy.fields[i].wanted ? HTABLE_PARTITION_FIELD_UNSAMPLED :
+			HtablePartitionField field = of_field[i] == NULL ? HTABLE_PARTITION_FIELD_UNSAMPLED :
 				compare_field_with_partition(read, copy.fields[i].index, of_field[i]);
 
 			found[i] = Max(found[i], field);

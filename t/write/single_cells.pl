@@ -5,7 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest;
+use HTableTest qw(put);
 use HTableUtils qw(outcome state_of);
 use List::Util qw(min);
 use Test::More;
@@ -13,7 +13,7 @@ use Test::More;
 my $t = HTableTest->begin('single_cells');
 my $db = $t->connect;
 my $hbase = $t->table('all');
-$t->htool("create\t$hbase\tm;s;a,VERSIONS=3");
+$t->htool("create\t$hbase\tm;s;a,VERSIONS=3;t,TTL=3600");
 
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
 my $table = "SERVER hbase OPTIONS (table_name '$hbase'";
@@ -85,6 +85,22 @@ $db->do($_) for "CREATE FOREIGN TABLE named ($key, q text OPTIONS (column ':qual
 is(outcome($db, q{SELECT v FROM named WHERE k = 'c' AND q > 'a'}), '',
 	'a seek does not skip the delete marker behind a cell without a qualifier');
 
+$db->do("CREATE FOREIGN TABLE $_->[0] ($key, q text OPTIONS (column ':qualifier'), v text OPTIONS (column ':value'))"
+	. " $table, family 'a', shape 'cells'$_->[1])") for [ 'every', '' ], [ 'newest', ", max_versions '1'" ];
+$db->do("INSERT INTO every VALUES ('d', 'q', $_)") for 1 .. 3;
+$db->do(q{DELETE FROM every WHERE k = 'd' AND v = '3'});
+is(outcome($db, q{SELECT v FROM every WHERE k = 'd'}), '1; 2', 'one of several versions is deleted alone');
+$db->do(q{DELETE FROM newest WHERE k = 'd'});
+is(outcome($db, q{SELECT v FROM every WHERE k = 'd'}), '', '... and the only one that is shown, with all others');
+is(outcome($db, q{SELECT count(v) FROM inbox WHERE k = 'c'}), 'SQLSTATE 22P03',
+	'a qualifier of another type is an error, even if the query does not use it');
+
+$db->do("CREATE FOREIGN TABLE brief ($key, v text) $table, family 't')");
+$t->htool(map { put($hbase, $_, 't', 'v', 'old', (time - 7200) * 1000) } qw(e f g));
+$db->do("INSERT INTO brief VALUES $_") for q{('e', 'new')}, q{('f', 'new') ON CONFLICT DO NOTHING},
+	q{('g', 'new') ON CONFLICT (k) DO UPDATE SET v = brief.v || 'x'};
+is(outcome($db, 'SELECT v FROM brief'), 'new; new; new', "a row that its family's TTL has expired is no duplicate");
+
 is(declare_cells('refused', 'm', @$_[ 0, 1 ]), $_->[2], "a qualifier of type $_->[0] with $_->[1] is refused")
 	for [ 'float8', q{encoding 'binary'}, 'HV004' ], [ 'int', q{encoding 'ordered'}, '22023' ],
 	[ 'int', q{null ''}, '22023' ], [ 'text', q{"order" 'desc'}, '22023' ];
@@ -117,7 +133,8 @@ for my $mode (qw(transaction through))
 		'... also an empty value');
 	is(written_members(q{UPDATE session SET attr = attr - 'theme' WHERE k = {K}}), '', '... and so does -');
 	is(written_members($_), 'kept,1; tag,; theme,light', "$_ writes all members")
-		for "UPDATE session SET attr = '$all' WHERE k = {K} RETURNING attr", "$merge, ttl = '1 day' WHERE k = {K}";
+		for "UPDATE session SET attr = '$all' WHERE k = {K} RETURNING attr", map {"$merge, ttl = $_ WHERE k = {K}"}
+		"'1 day'", 'NULL';
 }
 $db->do('RESET htable_fdw.write_mode');
 is(written_members(q{INSERT INTO session VALUES ({K}, '{"theme": "light"}')}
