@@ -91,8 +91,13 @@ is_record_or_union_of_records(const rc_avro_type *root)
 static void
 check_ambiguous_union(const HtableFileReadState *read, const rc_avro_type *type)
 {
-	if (type->has_ambiguous && read->table->options->union_branch == HTABLE_BRANCH_UNDECLARED &&
-		!read->table->accepts_guesses)
+	HtableUnionBranch choice = read->table->options->union_branch;
+
+	/* An import does not declare ':record', which alone names the branch of a whole record. */
+	if (read->table->rel == NULL && choice == HTABLE_BRANCH_NAMED && type->is_ambiguous &&
+		is_record_or_union_of_records(type))
+		choice = HTABLE_BRANCH_UNDECLARED;
+	if (type->has_ambiguous && choice == HTABLE_BRANCH_UNDECLARED && !read->table->accepts_guesses)
 		htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 								"With the table option union_branch 'named', a jsonb column for the field or for "
 								"':record' shows the branch. Choose 'unnamed' if the branch does not matter.",

@@ -199,13 +199,13 @@ $lake->put('event.avsc', $event);
 $lake->put('union.avro', avro_container("[$deposit, $withdrawal]", 'null', 1, "\2\2"));
 my $whole = "r text OPTIONS (column ':record')";
 $lake->declare("what jsonb, n int, $whole", "path 'events/*.avro'");
-like(messages_of($db, "SELECT $_ FROM arrived"), qr/\AWARNING:$once/, "a scan of files warns once: $_") for qw(what r);
+like(messages_of($db, "SELECT $_ FROM arrived"), qr/\AERROR:$once/, "a scan of files is refused: $_") for qw(what r);
 is(messages_of($db, 'SELECT n FROM arrived'), '', '... unless it reads no such union');
 $db->do("ALTER FOREIGN TABLE arrived OPTIONS (union_branch 'named')");
 is(messages_of($db, 'TABLE arrived') . rows('SELECT r FROM arrived'), $named, '... or names the branches');
 is(rows('SELECT jsonb_object_keys(what) FROM arrived'), 'bank.Deposit Withdrawal long', '... also in a field');
 $lake->declare("cents int, $whole", "path 'union.avro'");
-like(messages_of($db, 'SELECT cents FROM arrived'), qr/\AWARNING:$once/, 'a file whose schema is such a union warns');
+like(messages_of($db, 'SELECT cents FROM arrived'), qr/\AERROR:$once/, 'so is a file whose schema is such a union');
 $db->do("ALTER FOREIGN TABLE arrived OPTIONS (union_branch 'named')");
 is(rows('TABLE arrived'), '1|{"Withdrawal":{"cents":1}}', '... and its record names the branch');
 like(rows("ALTER FOREIGN TABLE arrived OPTIONS (format 'json')"), qr/^22023 .*"union_branch" needs/,
@@ -213,11 +213,11 @@ like(rows("ALTER FOREIGN TABLE arrived OPTIONS (format 'json')"), qr/^22023 .*"u
 for my $options (map { ($_, "$_, union_branch 'named'") } '', ", schema_file 'event.avsc'")
 {
 	like(notices_of("IMPORT FOREIGN SCHEMA u FROM SERVER lake INTO public OPTIONS (path 'events/*.avro'$options);"
-		. ' DROP FOREIGN TABLE u'), $options =~ /named/ ? qr/\A\z/ : qr/\ANOTICE:$once/,
-		"an import gives a notice unless it has the option$options");
+		. ' DROP FOREIGN TABLE u'), $options =~ /named/ ? qr/\A\z/ : qr/\AERROR:$once/,
+		"an import is refused unless it has the option$options");
 }
 like(notices_of("IMPORT FOREIGN SCHEMA u FROM SERVER lake INTO public OPTIONS (path 'union.avro',"
-	. " union_branch 'named')"), qr/\ANOTICE:.*':record'/s, '... but also then if no column would name the branch');
+	. " union_branch 'named')"), qr/\AERROR:.*':record'/s, '... but also then if no column would name the branch');
 
 # ---- Protobuf ----
 

@@ -123,7 +123,8 @@ $db->do("CREATE SERVER bucket FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage '
 $db->do("CREATE USER MAPPING FOR PUBLIC SERVER bucket OPTIONS (credentials_file '/no/credentials', profile 'reader')");
 $db->do("CREATE FOREIGN TABLE of_monday (name text) SERVER files OPTIONS (family 'cf', snapshot 'monday')");
 $db->do(<<'SQL');
-CREATE FOREIGN TABLE arrived (name text OPTIONS (force_null 'on', force_not_null 'on', prefer 'field')) SERVER files OPTIONS (path 'landing/*', format 'csv', skip_lines '1',
+CREATE FOREIGN TABLE arrived (name text OPTIONS (force_null 'on', force_not_null 'on', prefer 'field',
+	inferred 'on')) SERVER files OPTIONS (path 'landing/*', format 'csv', skip_lines '1', spark_log 'ignore',
 	header 'match', delimiter E'\t', quote '''', escape '\', "null" 'NULL', decimal_separator ',', date_order 'dmy')
 SQL
 $db->do(<<"SQL");
