@@ -16,6 +16,7 @@
  * as the source of a computed part, or else as a filter on the row key.
  */
 #include "clause_common.h"
+#include "fdw/source/index.h"
 
 #include <math.h>
 
@@ -482,6 +483,11 @@ settle(HtableClauseContext *cx, HtableClauses *result, int n)
 	}
 	for (int i = 0; i < nkeys; i++)
 		result->single[i] = shape.parts[i].single;
+	for (double prefixes = 1; result->listed_parts < shape.fixed; result->listed_parts++)
+	{
+		if ((prefixes *= shape.parts[result->listed_parts].estimate) > HTABLE_MAX_MERGED_LISTS)
+			break;
+	}
 	if (nkeys > 0 && shape.fixed == nkeys)
 		result->keys = shape.estimate;
 	return left_out;

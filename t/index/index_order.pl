@@ -27,6 +27,18 @@ sub places { return "@{ $db->selectcol_arrayref($_[0]) }" }
 sub examined { return sum plan_values(plan_of($db, $_[0]), 'HBase Rows Examined') }
 sub of_twin { return $_[0] =~ s/message/twin/gr }
 
+for my $order ('place', 'place DESC', 'place, id')
+{
+	my $sql = "SELECT place FROM message WHERE room IN (0, 2, 3, 7) AND place > 100 ORDER BY $order LIMIT 9";
+	is(places($sql), places(of_twin($sql)), "the entries of an IN list are merged for ORDER BY $order");
+	cmp_ok(examined($sql), '<', 400, '... and few are read');
+}
+my $poll = 'SELECT place FROM message WHERE room IN (1, 2) ORDER BY place LIMIT 3 FOR UPDATE SKIP LOCKED';
+$db->do('BEGIN');
+is(places($poll) . ", @{ $other->selectcol_arrayref($poll) }", '1 2 5, 6 9 10', 'two polls get the first rows');
+cmp_ok(examined($poll), '<', 100, '... and read few');
+$db->do('ROLLBACK');
+
 my $join = 'SELECT m.place FROM message m JOIN author a ON a.id = m.author WHERE room = 0';
 my $page = 'ORDER BY m.place DESC LIMIT 5';
 for my $sql ("$join $page", "$join $page OFFSET 7", "$join ORDER BY place DESC, name LIMIT 5",

@@ -53,6 +53,8 @@ sub query
 {
 	my $order = pick(qw(a u d f s)) . pick(', id', ' DESC, id DESC', ' NULLS FIRST, id');
 	return pick(('SELECT * FROM t WHERE ' . predicate()) x 4, "SELECT * FROM t ORDER BY $order LIMIT 3",
+		"SELECT * FROM t WHERE a IN (@{[ join ', ', map { value_of('a') } 0 .. 2 ]}) ORDER BY $order LIMIT 2"
+		. pick('', ' FOR UPDATE'),
 		'SELECT * FROM t WHERE ' . predicate() . " ORDER BY $order LIMIT 2", 'SELECT min(a), max(u) FROM t',
 		"SELECT * FROM t JOIN (VALUES (0), (2)) v (m) ON m = id % 3 ORDER BY $order LIMIT 2 OFFSET 1",
 		'SELECT * FROM t WHERE ' . assignment('id') . ' FOR ' . pick('UPDATE', 'KEY SHARE'),
