@@ -23,7 +23,8 @@ my $table = "bench_release_writes_$$";
 sub create_table
 {
 	my ($pg, $options, $has_endpoint, @splits) = @_;
-	$pg->run(qq{SELECT htable_create_table('hbase', '$table', '"f"', '{@{[ join ',', @splits ]}}')});
+	$pg->run(qq{SELECT htable_create_table('hbase', '$table', '{"f": {}, ":multirow": false}',}
+		. qq{ '{@{[ join ',', @splits ]}}')});
 	$pg->run("SELECT htable_set_endpoint('hbase', '$table', 'multirow')") if $has_endpoint;
 	$pg->db->disconnect;
 	my %columns = (t => 'n int', u => 'n text', timed => q{at timestamptz OPTIONS (column ':timestamp'), n text});
