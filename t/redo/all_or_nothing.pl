@@ -94,7 +94,15 @@ sub commit_with
 
 sub cancel { my ($pid) = @_; kill INT => $pid; return 'hang' }
 sub crash { my ($pid) = @_; $pg->crash($pid); return 'request' }
-sub cut { my @sql = @_; begin_transfer(@sql); return commit_with(\&crash) }
+
+# The debit is sent beside the credit, and HBase drops a queued request whose connection has closed.
+sub after_debit
+{
+	my ($fault) = @_;
+	return sub { eventually(sub { stored() =~ /^99 / }); $fault->(@_) };
+}
+
+sub cut { my @sql = @_; begin_transfer(@sql); return commit_with(after_debit(\&crash)) }
 
 sub waits
 {
@@ -120,7 +128,7 @@ for ([ 'a crash', \&crash ], [ "the postmaster's death", sub { crash('postmaster
 {
 	my ($name, $fault, $message) = @$_;
 	begin_transfer('SET log_min_duration_statement = 0');
-	my $said = commit_with($fault);
+	my $said = commit_with(after_debit($fault));
 	like($said, $message, "$name gives success with a warning") if $message;
 	is_finished_by('BEGIN READ ONLY; SET LOCAL ROLE reader; TABLE debit; ROLLBACK', "any reader finishes after $name");
 }
