@@ -157,6 +157,23 @@ is(value(q{SELECT count(*) FROM t WHERE id = 'r1'}), 0, '... and deleted');
 $t->htool("create\t$table\t" . join(';', 'p', map { "empty$_" } 1 .. 40), @people);
 cmp_ok(length imported(DETECT), '<', SCREEN_BYTES, 'many empty families share a notice');
 
+my $latin_name = 'tap_import_wide_rows_latin';
+$db->do($_) for "DROP DATABASE IF EXISTS $latin_name",
+	"CREATE DATABASE $latin_name TEMPLATE template0 ENCODING LATIN1 LOCALE 'C'";
+$t->htool("drop\t$table");
+$db->do($_) for qq{SELECT htable_create_table('hbase', '$table', '["\xE4\xB8\xAD"]')},
+	q{CREATE FOREIGN TABLE far (k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'),}
+	. qq{ v text OPTIONS (column ':value')) SERVER hbase OPTIONS (table_name '$table', family '\xE4\xB8\xAD',}
+	. q{ shape 'cells')}, "INSERT INTO far SELECT i % 20, @{[NOW_MS]} + i, 'v' FROM generate_series(1, 1000) i";
+my $latin = $t->connect(database => $latin_name);
+$latin->do('CREATE EXTENSION htable_fdw');
+$t->make_server($latin, 'hbase');
+$latin->do(qq{IMPORT FOREIGN SCHEMA "default" LIMIT TO ($table) FROM SERVER hbase INTO public});
+is(scalar $latin->selectrow_array("SELECT count(value) FROM $table"), 1000,
+	"a family whose name the database's encoding lacks is imported");
+$latin->disconnect;
+$db->do("DROP DATABASE $latin_name");
+
 $db->disconnect;
 $t->finish;
 done_testing();

@@ -96,7 +96,10 @@ is(outcome($db, q{SELECT count(v) FROM inbox WHERE k = 'c'}), 'SQLSTATE 22P03',
 	'a qualifier of another type is an error, even if the query does not use it');
 
 $db->do("CREATE FOREIGN TABLE brief ($key, v text) $table, family 't')");
-$t->htool(map { put($hbase, $_, 't', 'v', 'old', (time - 7200) * 1000) } qw(e f g));
+$t->htool(map { put($hbase, $_, 't', 'v', 'old', (time - 7200) * 1000) } qw(e f g h i));
+$db->do("CREATE FOREIGN TABLE own ($key, v text) $table, family 't', exclusive 'on', mvcc 'off')");
+is($db->do("UPDATE $_->[0] SET v = 'revived' WHERE k = '$_->[1]'") + 0, 0, "UPDATE of $_->[0] finds no expired row")
+	for [qw(own h)], [qw(brief i)];
 $db->do("INSERT INTO brief VALUES $_") for q{('e', 'new')}, q{('f', 'new') ON CONFLICT DO NOTHING},
 	q{('g', 'new') ON CONFLICT (k) DO UPDATE SET v = brief.v || 'x'};
 is(outcome($db, 'SELECT v FROM brief'), 'new; new; new', "a row that its family's TTL has expired is no duplicate");
