@@ -110,7 +110,7 @@ my $committer = $pg->session;
 $committer->do('SET client_min_messages = error; UPDATE plain SET note = 1 WHERE id % 2 = 0');
 $committer->do('SELECT FROM coded WHERE id = 1 FOR UPDATE');
 is(state_of($other, 'SELECT * FROM plain WHERE id = 2020'), 'HV000', 'an unsent row is not read when its lock is gone');
-is(state_of($other, join '; ', 'BEGIN', (map {"INSERT INTO plain VALUES ($_)"} -30 .. -1), 'ROLLBACK'), '',
+is(state_of($other, join '; ', 'BEGIN', (map {"INSERT INTO plain VALUES ($_)"} -3030 .. -3001), 'ROLLBACK'), '',
 	'... but ascending INSERTs below it pass');
 $t->htool(join "\t", 'attribute', $t->table('plain'), TIMESTAMP_LIMIT, 10**9);
 is(outcome($other, 'SELECT note FROM plain WHERE id = 2020'), 1, '... until it can be written');
