@@ -35,14 +35,17 @@ htable_filter_seeking_range(const rc_host *host, rc_bytes least, const rc_bytes 
 {
 	uint8		behind[MAX_SOUGHT_BYTES + sizeof(zeros)] = {0};
 	rc_bytes	prefixes[] = {{zeros, 0}, {zeros, sizeof(zeros)}, {behind, 0}};
+	rc_filter  *empty;
 
 	if (least.len == 0)
 		return rc_filter_qualifier_range(host, least, greatest);
 	least.len = Min(least.len, MAX_SOUGHT_BYTES);
 	memcpy(behind, least.data, least.len);
 	prefixes[2].len = least.len + sizeof(zeros);
-	return rc_filter_list(host, false, (rc_filter *[]) {rc_filter_qualifier_range(host, least, greatest),
-						  rc_filter_qualifier_prefixes(host, prefixes, lengthof(prefixes))}, 2);
+	empty = rc_filter_qualifier_prefixes(host, prefixes, lengthof(prefixes));
+	/* HBase 2.0.2's OR asks each arm for a seek hint.  Without one, this filter throws, and a list returns null. */
+	empty = rc_filter_list(host, true, &empty, 1);
+	return rc_filter_list(host, false, (rc_filter *[]) {rc_filter_qualifier_range(host, least, greatest), empty}, 2);
 }
 
 /* Cuts sorted names to one length, and removes the repetitions. */

@@ -5,7 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put);
+use HTableTest qw(put release_is_before);
 use HTableUtils qw(outcome state_of);
 use List::Util qw(min);
 use Test::More;
@@ -50,7 +50,8 @@ sub cheaply
 		$db->do('COMMIT');
 		push @bytes, $db->selectrow_array($received) - $before;
 	}
-	return min(@bytes) <= $kilobytes * 1000 ? $outcome : "$outcome by @bytes bytes";
+	# Older servers get neither a limit of cells beside a filter, nor a filter in a raw read.
+	return release_is_before('2.3') || min(@bytes) <= $kilobytes * 1000 ? $outcome : "$outcome by @bytes bytes";
 }
 
 sub page
