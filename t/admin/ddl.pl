@@ -94,7 +94,7 @@ sub check_change
 	is($liar->say('state'), $after, "$what: ... and the table as it should be");
 }
 
-my $create = q{htable_create_table('liar', 't', '"f"')};
+my $create = q{htable_create_table('liar', 't', '{"f": {}, ":multirow": false}')};
 
 check_change(what => 'a table is being made', sql => $create, before => MISSING, asked => 2,
 	warning => qr/HBase table "t" was left in an intermediate state.*asked to create it/s);

@@ -77,7 +77,7 @@ isnt(state_of($db, "SELECT htable_set_endpoint('hbase', 'hbase:meta', 'multirow'
 	"HBase's own tables are refused");
 
 for ([ '["cf", ":multirow"]', 1 ], [ '{"cf": {}, ":multirow": true}', 1 ], [ '{"cf": {}, ":multirow": false}', 0 ],
-	[ '"cf"', 0 ])
+	[ '"cf"', 1 ])
 {
 	$db->do("SELECT htable_create_table('hbase', '$asked', '$_->[0]')");
 	is(coprocessors($asked), 'MultiRowMutationEndpoint' x $_->[1], "a table is created with $_->[0]");
