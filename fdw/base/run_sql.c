@@ -10,6 +10,7 @@
 #include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
+#include "tcop/utility.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
 
@@ -109,4 +110,17 @@ htable_procedure_commit(void)
 {
 	SPI_commit();
 	SetConfigOption("transaction_isolation", "read committed", PGC_USERSET, PGC_S_OVERRIDE);
+}
+
+void
+htable_run_utility(Node *stmt, const char *sql, bool is_subcommand)
+{
+	PlannedStmt *plan = makeNode(PlannedStmt);
+
+	plan->commandType = CMD_UTILITY;
+	plan->utilityStmt = stmt;
+	plan->stmt_location = -1;
+	ProcessUtility(plan, sql, true, is_subcommand ? PROCESS_UTILITY_SUBCOMMAND : PROCESS_UTILITY_QUERY, NULL, NULL,
+				   None_Receiver, NULL);
+	CommandCounterIncrement();
 }

@@ -179,6 +179,7 @@ htable_fold_index(Oid relid, HtableIndexDefinition *index)
 {
 	ListCell   *lc;
 
+	htable_refuse_stale_index(relid, index);
 	/* The rename of an enum label must see this index, or precede it. */
 	htable_migrate_lock_column_types(relid);
 	index->inputs = index->expressions = NIL;
@@ -225,4 +226,19 @@ htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index)
 	else if (htable_sqlstate_must_end_query(error->sqlerrcode))
 		ReThrowError(error);
 	return error != NULL ? psprintf("Its expressions cannot be stored: %s.", error->message) : NULL;
+}
+
+bool
+htable_indexes_fold_alike(Oid relid, const HtableIndexDefinition *a, const HtableIndexDefinition *b)
+{
+	List	   *texts_of_a = lcons(a->condition, list_copy(a->expressions));
+	List	   *texts_of_b = lcons(b->condition, list_copy(b->expressions));
+	bool		are_alike = list_length(a->inputs) == list_length(b->inputs);
+
+	for (int i = 0; i < list_length(a->inputs) && are_alike; i++)
+		are_alike = strcmp(list_nth(a->inputs, i), list_nth(b->inputs, i)) == 0;
+	for (int i = 0; i < list_length(texts_of_a) && htable_index_is_computed(a) && are_alike; i++)
+		are_alike = equal(htable_analyze_folded_expression(relid, list_nth(texts_of_a, i), a->inputs),
+						  htable_analyze_folded_expression(relid, list_nth(texts_of_b, i), b->inputs));
+	return are_alike;
 }

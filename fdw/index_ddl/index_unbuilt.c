@@ -18,7 +18,6 @@
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_utilcmd.h"
-#include "tcop/utility.h"
 #include "utils/builtins.h"
 
 #define CONSENT_OPTION	"unbuilt_indexes"
@@ -77,7 +76,6 @@ create_on_empty_table(void *arg)
 												 CreateTupleDescCopy(RelationGetDescr(rel)), NIL, RELKIND_RELATION,
 												 RELPERSISTENCE_PERMANENT, false, false, ONCOMMIT_NOOP, (Datum) 0,
 												 false, false, true, InvalidOid, NULL);
-	PlannedStmt *plan = makeNode(PlannedStmt);
 	AttrMap    *same_columns = make_attrmap(RelationGetNumberOfAttributes(rel));
 	IndexStmt  *stmt = copyObject(trial->stmt);
 	Relation	index;
@@ -89,10 +87,7 @@ create_on_empty_table(void *arg)
 	stmt->relation = makeRangeVar(get_namespace_name(schema), name, -1);
 	stmt->idxname = NULL;
 	stmt->concurrent = stmt->if_not_exists = false;
-	plan->commandType = CMD_UTILITY;
-	plan->utilityStmt = (Node *) stmt;
-	ProcessUtility(plan, "CREATE INDEX", false, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
-	CommandCounterIncrement();
+	htable_run_utility((Node *) stmt, "CREATE INDEX", true);
 	index = index_open(linitial_oid(htable_query_oids(empty, "SELECT indexrelid FROM pg_index WHERE indrelid = $1")),
 					   AccessShareLock);
 	stmt = generateClonedIndexStmt(trial->stmt->relation, index, same_columns, NULL);

@@ -86,7 +86,8 @@ htable_migrate_refusal_hint(Oid relid, const char *unless_moved)
 	return !htable_table_was_moved_to_hbase(relid) ? unless_moved :
 		psprintf("For any change, you can call htable_move_back(), repeat the statement, call htable_move() with a new "
 				 "table_name, commit, and drop the former HBase table. That locks the table, and needs room for it in "
-				 "PostgreSQL.%s", OidIsValid(htable_added_parent(relid)) ? " " HTABLE_PARENT_HINT : "");
+				 "PostgreSQL.%s", OidIsValid(htable_added_parent(relid)) ?
+				 " Begin with htable_remove_parent(), and end with htable_add_parent()." : "");
 }
 
 List *

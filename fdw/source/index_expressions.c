@@ -24,6 +24,7 @@
 #include "parser/parse_relation.h"
 #include "parser/parser.h"
 #include "parser/scanner.h"
+#include "storage/lmgr.h"
 #include "utils/guc.h"
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
@@ -72,8 +73,8 @@ htable_use_index_results(void)
 	return use_settings(result_settings, lengthof(result_settings));
 }
 
-static int
-use_catalog_path(void)
+int
+htable_use_catalog_path(void)
 {
 	int			level = NewGUCNestLevel();
 
@@ -84,7 +85,7 @@ use_catalog_path(void)
 char *
 htable_deparse_index_expression(Oid relid, Node *expression)
 {
-	int			level = use_catalog_path();
+	int			level = htable_use_catalog_path();
 	char	   *text;
 
 	(void) htable_use_index_literals();
@@ -208,13 +209,45 @@ depends_on_database(Node *node, void *unused)
 						  expression_tree_walker(node, depends_on_database, NULL)));
 }
 
+typedef struct FunctionVisit
+{
+	check_function_callback visit;
+	void	   *context;
+} FunctionVisit;
+
+static bool
+visit_functions(Node *node, void *context)
+{
+	const FunctionVisit *visit = context;
+
+	if (node != NULL && IsA(node, IndexElem))
+		return visit_functions(((IndexElem *) node)->expr, context);
+	return node != NULL && (check_functions_in_node(node, visit->visit, visit->context) ||
+							expression_tree_walker(node, visit_functions, context));
+}
+
+void
+htable_visit_functions(void *node, bool (*visit) (Oid function, void *context), void *context)
+{
+	(void) visit_functions(node, &(FunctionVisit) {visit, context});
+}
+
+/* Conflicts with the lock that index_ddl/index_dependencies.c takes, so that a new body is either read or followed. */
+static bool
+lock_function(Oid function, void *unused)
+{
+	if (function >= FirstNormalObjectId)
+		LockDatabaseObject(ProcedureRelationId, function, 0, ShareLock);
+	return false;
+}
+
 /* As for a local index, the owner's text runs as the owner.  Unless it `is_folded`, it names the columns. */
 static Node *
 analyze(InputColumns *inputs, const char *sql, bool is_folded)
 {
 	Relation	rel = relation_open(inputs->relid, AccessShareLock);
 	ParseState *state = make_parsestate(NULL);
-	int			path_level = use_catalog_path();
+	int			path_level = htable_use_catalog_path();
 	int			level = htable_use_index_literals();
 	Oid			caller;
 	int			security;
@@ -237,7 +270,10 @@ analyze(InputColumns *inputs, const char *sql, bool is_folded)
 						errmsg("%s has more than built-in immutable functions and plain constants", sql)));
 	/* The bodies of SQL functions were written for the session's syntax. */
 	if (!is_folded)
+	{
 		AtEOXact_GUC(false, level);
+		htable_visit_functions(node, lock_function, NULL);
+	}
 	node = (Node *) expression_planner((Expr *) node);
 	if (!is_folded)
 		node = htable_replace_columns_by_inputs(node, inputs->relid, &inputs->names);
@@ -260,6 +296,17 @@ Node *
 htable_analyze_folded_expression(Oid relid, const char *sql, List *inputs)
 {
 	return analyze(&(InputColumns) {relid, inputs}, sql, true);
+}
+
+void
+htable_refuse_stale_index(Oid relid, const HtableIndexDefinition *index)
+{
+	if (index->is_stale)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("index \"%s\" of foreign table \"%s\" is stale", index->name, get_rel_name(relid)),
+				 errdetail("An object that it uses was changed, renamed or dropped before the update to 2.0."),
+				 errhint(HTABLE_STALE_INDEX_HINT)));
 }
 
 /* ---- evaluation ---- */

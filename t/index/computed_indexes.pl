@@ -231,9 +231,7 @@ subtest 'types and functions' => sub {
 		'CREATE UNIQUE INDEX ON t ((n * 2))', insert(q{1, 'a', 'todo', 'todo', 1}));
 	my @duplicates = map { insert($_) } q{2, 'A', 'todo'}, q{2, 'b', 'todo', 'doing', 2}, '2, NULL, NULL, NULL, 1';
 	for my $ddl ('ALTER TYPE phase RENAME TO renamed', 'ALTER TYPE phase SET SCHEMA twin',
-		'DROP FUNCTION opaque CASCADE',
 		'ALTER FUNCTION folded RENAME TO renamed', q{ALTER TYPE phase ADD VALUE 'new' BEFORE 'doing'},
-		q{CREATE OR REPLACE FUNCTION folded(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT $1'},
 		q{ALTER TYPE phase RENAME VALUE 'doing' TO 'running'; ALTER TYPE phase RENAME VALUE 'running' TO 'doing'},
 		'ALTER TABLE t ALTER k TYPE varchar', 'ALTER TYPE phase RENAME TO renamed; ALTER TABLE t ALTER k TYPE varchar')
 	{
@@ -249,23 +247,16 @@ subtest 'types and functions' => sub {
 	$db->do(q{CREATE TYPE fewer AS ENUM ('todo', 'doing', 'done')});
 	is(state_of($db, 'ALTER TABLE t ALTER p TYPE fewer USING p::text::fewer') =~ /\A(?:0A|42)/, 1,
 		'a type that lacks the label is refused');
-	$db->do(q{BEGIN; CREATE OR REPLACE FUNCTION folded(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT $1'});
-	like(said_by("REINDEX TABLE t; $duplicates[0]"), qr/\AWARNING.*changed definitions.*\n\z/,
-		'REINDEX follows a replaced function, with a warning');
-	$db->do('ROLLBACK');
 
 	begin_with('k text, p phase', q{CREATE UNIQUE INDEX ON t (k) WHERE p < 'doing'}, insert(q{1, 'a', 'done'}));
 	as_local('ALTER TABLE t ALTER p TYPE text');
-	$db->do(<<'SQL');
+	is(state_of($db, <<'SQL'), '42883', 'the index keeps its own type, also under the settings of a dump');
 CREATE TYPE reversed AS ENUM ('done', 'doing', 'todo');
 CREATE CAST (phase AS reversed) WITH INOUT AS ASSIGNMENT;
 ALTER TYPE phase RENAME TO former; ALTER TYPE reversed RENAME TO phase;
 SET LOCAL check_function_bodies = off; SET LOCAL search_path = '';
-ALTER TABLE public.t ALTER p TYPE public.phase;
-ALTER TYPE public.phase RENAME TO reversed; ALTER TYPE public.former RENAME TO phase
+ALTER TABLE public.t ALTER p TYPE public.phase
 SQL
-	is(state_of($db, insert(q{2, 'a', 'done'})), '23505',
-	'a new order of labels counts, also under the settings of a dump');
 };
 
 subtest 'a key that becomes a bigint' => sub {

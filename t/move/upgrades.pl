@@ -79,7 +79,7 @@ like(plan_of($db, q{SELECT id FROM t WHERE at = '2020-01-05'}), qr/found by inde
 
 # ---- the key of a parent ----
 
-like(error_of('ALTER TABLE t ALTER id TYPE bigint'), qr/^42P16 .*column "id".*htable_remove_parent/s,
+like(error_of('ALTER TABLE t ALTER id TYPE bigint'), qr/^0A000 .*column "id".*htable_remove_parent/s,
 	"a parent's key keeps its type, for a reason that the error gives");
 like(messages_of($db, 'ALTER TABLE t DROP CONSTRAINT t_pkey'), qr/WARNING.*stays unique/, 'dropping it warns');
 like(error_of('ALTER TABLE t ADD PRIMARY KEY (id, b)'), qr/^42809 .*row key/s, 'another key is refused');

@@ -1,0 +1,570 @@
+/*
+ * index_dependencies.c
+ *		Keeps indexes right through DDL on the functions, operators, types, collations and schemas that they use.
+ *
+ * A definition has only the names of these, and pg_depend cannot refer to it.  The object access hook runs while an
+ * object still has its old name.  It resolves the definitions whose text may lead to the object, and locks no other
+ * table.  After the statement, each such definition gets the new names, is dropped or rebuilt, or fails the statement.
+ */
+#include "index_parse.h"
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_opclass.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
+#include "storage/lmgr.h"
+#include "tcop/utility.h"
+#include "utils/builtins.h"
+#include "utils/catcache.h"
+#include "utils/fmgroids.h"
+#include "utils/formatting.h"
+#include "utils/regproc.h"
+#include "utils/syscache.h"
+
+PG_FUNCTION_INFO_V1(htable_mark_stale_indexes);
+
+/* An object, with its names without quotes. */
+typedef struct NamedObject
+{
+	Oid			oid;
+	const char *name;
+	const char *schema;			/* NULL if the name may stand alone. */
+	const char *qualified;		/* As a definition has it. */
+} NamedObject;
+
+/* A user's object whose result depends on others: an immutable function, an operator or a cast. */
+typedef struct Caller
+{
+	Oid			class;
+	Oid			oid;
+	const char *source;			/* Has the names or the OIDs of the others. */
+} Caller;
+
+/* An index that the statement may affect. */
+typedef struct Dependent
+{
+	Oid			relid;
+	const char *name;
+	IndexStmt  *before;			/* What its names meant, or NULL with the reason in `error`. */
+	ErrorData  *error;
+	const char *cause;			/* Describes the changed object. */
+} Dependent;
+
+struct HtableIndexWatch
+{
+	MemoryContext context;
+	const char *tag;
+	bool		drops;
+	bool		cascades;
+	bool		keeps_results;	/* ALTER FUNCTION may end inlining, but then leaves the stored body right. */
+	bool		has_lists;
+	List	   *tables;			/* A copy of htable_indexed_tables, which each dropped foreign table invalidates. */
+	List	   *callers;		/* Those that no changed object has led to yet. */
+	List	   *dependents;
+};
+
+/* ---- the texts that lead to an object ---- */
+
+static bool
+is_word_character(char c)
+{
+	return isalnum((unsigned char) c) || c == '_';
+}
+
+/* Does the text have the word, other than as a part of a longer one? */
+static bool
+has_word(const char *text, const char *word)
+{
+	size_t		len = strlen(word);
+
+	for (const char *at = text; len > 0 && (at = strstr(at, word)) != NULL; at++)
+	{
+		if (!(is_word_character(word[0]) && at > text && is_word_character(at[-1])) &&
+			!(is_word_character(word[len - 1]) && is_word_character(at[len])))
+			return true;
+	}
+	return len == 0;
+}
+
+/* Returns a copy that does not depend on how SQL or JSON has quoted its names. */
+static char *
+without_quotes(const char *text)
+{
+	char	   *copy = palloc(strlen(text) + 1);
+	char	   *to = copy;
+
+	for (; *text != '\0'; text++)
+	{
+		if (*text != '"' && *text != '\'' && *text != '\\')
+			*to++ = *text;
+	}
+	*to = '\0';
+	return copy;
+}
+
+/* Returns no name for a temporary object, for one that is not visible yet, and for a class that no index names. */
+static NamedObject
+name_object(Oid class, Oid oid)
+{
+	NamedObject object = {oid};
+	HeapTuple	tuple;
+	Oid			schema;
+	bool		is_null;
+	int			cache;
+
+	if (class == NamespaceRelationId)
+		object.name = get_namespace_name(oid);
+	/* The text has the target type, in one of several spellings. */
+	if (class == CastRelationId)
+		object.name = "::";
+	if (class != ProcedureRelationId && class != OperatorRelationId && class != TypeRelationId &&
+		class != CollationRelationId && class != OperatorClassRelationId && class != TSConfigRelationId &&
+		class != TSDictionaryRelationId)
+		return object;
+	cache = get_object_catcache_oid(class);
+	if ((tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(oid))) == NULL)
+		return object;
+	schema = DatumGetObjectId(SysCacheGetAttr(cache, tuple, get_object_attnum_namespace(class), &is_null));
+	if (!isAnyTempNamespace(schema))
+		object.name = DatumGetCString(SysCacheGetAttr(cache, tuple, get_object_attnum_name(class), &is_null));
+	if (schema != PG_CATALOG_NAMESPACE && class != CollationRelationId && class != OperatorClassRelationId)
+		object.schema = get_namespace_name(schema);
+	return object;
+}
+
+/* Returns NULL for a function that cannot call others when an index is folded. */
+static char *
+source_of_function(HeapTuple tuple)
+{
+	static const AttrNumber texts[] = {Anum_pg_proc_prosrc, Anum_pg_proc_prosqlbody, Anum_pg_proc_proargdefaults};
+	const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(tuple);
+	char	   *source = "";
+	bool		is_null;
+
+	if (function->provolatile != PROVOLATILE_IMMUTABLE || function->prolang == ClanguageId ||
+		function->prolang == INTERNALlanguageId)
+		return NULL;
+	for (int i = 0; i < lengthof(texts); i++)
+	{
+		Datum		value = SysCacheGetAttr(PROCOID, tuple, texts[i], &is_null);
+
+		if (!is_null)
+			source = psprintf("%s %s", source, TextDatumGetCString(value));
+	}
+	source = without_quotes(source);
+	return psprintf("%s %s%s", source, asc_tolower(source, strlen(source)),
+					heap_attisnull(tuple, Anum_pg_proc_proconfig, NULL) ? "" : " search_path");
+}
+
+/* Only a function in SQL can be inlined. */
+static char *
+source_of_cast(const FormData_pg_cast *cast)
+{
+	return OidIsValid(cast->castfunc) &&
+		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(cast->castfunc)) == SQLlanguageId ?
+		psprintf("%u", cast->castfunc) : NULL;
+}
+
+static List *
+add_callers(List *callers, Oid class)
+{
+	Relation	catalog = table_open(class, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, get_object_attnum_oid(class), BTGreaterEqualStrategyNumber, F_OIDGE,
+				ObjectIdGetDatum(FirstNormalObjectId));
+	scan = systable_beginscan(catalog, get_object_oid_index(class), true, NULL, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Caller		caller = {
+			class, *(Oid *) GETSTRUCT(tuple), class == ProcedureRelationId ? source_of_function(tuple) :
+			class == CastRelationId ? source_of_cast((Form_pg_cast) GETSTRUCT(tuple)) :
+			psprintf("%u", ((Form_pg_operator) GETSTRUCT(tuple))->oprcode)
+		};
+
+		if (caller.source != NULL)
+			callers = lappend(callers, memcpy(palloc_object(Caller), &caller, sizeof(caller)));
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return callers;
+}
+
+static void
+append_object(List **objects, Oid class, Oid oid)
+{
+	NamedObject object = name_object(class, oid);
+
+	if (object.name == NULL)
+		return;
+	object.name = without_quotes(object.name);
+	object.schema = object.schema != NULL ? without_quotes(object.schema) : NULL;
+	object.qualified = object.schema != NULL ? psprintf("%s.%s", object.schema, object.name) :
+		class == NamespaceRelationId ? psprintf("%s.", object.name) : object.name;
+	*objects = lappend(*objects, memcpy(palloc_object(NamedObject), &object, sizeof(object)));
+}
+
+/* With its own search_path, a function needs no schemas. */
+static bool
+may_call(const Caller *caller, const NamedObject *object)
+{
+	return has_word(caller->source, object->name) &&
+		(object->schema == NULL || has_word(caller->source, object->schema) || has_word(caller->source, "search_path"));
+}
+
+/* Appends the objects that may call those of the list, directly or not.  Waits for sessions that are folding them. */
+static List *
+with_callers(HtableIndexWatch *watch, List *objects)
+{
+	for (int i = 0; i < list_length(objects); i++)
+	{
+		const NamedObject *object = list_nth(objects, i);
+		const char *oid = psprintf("%u", object->oid);
+		ListCell   *lc;
+
+		foreach(lc, watch->callers)
+		{
+			const Caller *caller = lfirst(lc);
+
+			if (!may_call(caller, object) && !has_word(caller->source, oid))
+				continue;
+			LockDatabaseObject(caller->class, caller->oid, 0, RowExclusiveLock);
+			append_object(&objects, caller->class, caller->oid);
+			watch->callers = foreach_delete_current(watch->callers, lc);
+		}
+	}
+	return objects;
+}
+
+/* ---- while the statement runs ---- */
+
+HtableIndexWatch *
+htable_index_watch_begin(const Node *stmt)
+{
+	HtableIndexWatch watch = {CurrentMemoryContext,.keeps_results = IsA(stmt, AlterFunctionStmt)};
+
+	if (IsA(stmt, DropStmt) || IsA(stmt, DropOwnedStmt))
+	{
+		watch.drops = true;
+		watch.cascades = DROP_CASCADE ==
+			(IsA(stmt, DropStmt) ? ((const DropStmt *) stmt)->behavior : ((const DropOwnedStmt *) stmt)->behavior);
+	}
+	else if (IsA(stmt, AlterTableStmt))
+	{
+		for (int i = 0; i < list_length(((const AlterTableStmt *) stmt)->cmds); i++)
+			watch.drops |= list_nth_node(AlterTableCmd, ((const AlterTableStmt *) stmt)->cmds, i)->behavior ==
+				DROP_CASCADE;
+		if (!(watch.cascades = watch.drops))
+			return NULL;
+	}
+	else if (IsA(stmt, AlterFunctionStmt))
+		watch.keeps_results = htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "strict") == NULL;
+	else if (!IsA(stmt, CreateFunctionStmt) && !IsA(stmt, RenameStmt) && !IsA(stmt, AlterObjectSchemaStmt) &&
+			 !(IsA(stmt, AlterEnumStmt) && ((const AlterEnumStmt *) stmt)->oldVal != NULL))
+		return NULL;
+	/* A dump with --clean does not know in which order to drop. */
+	if (IsBinaryUpgrade || (watch.drops && htable_dump_is_being_restored()))
+		return NULL;
+	watch.tag = CreateCommandName(unconstify(Node *, stmt));
+	return memcpy(palloc_object(HtableIndexWatch), &watch, sizeof(watch));
+}
+
+static bool
+is_noted(const HtableIndexWatch *watch, Oid relid, const char *name)
+{
+	bool		found = false;
+
+	for (int i = 0; i < list_length(watch->dependents) && !found; i++)
+		found = ((Dependent *) list_nth(watch->dependents, i))->relid == relid &&
+			strcmp(((Dependent *) list_nth(watch->dependents, i))->name, name) == 0;
+	return found;
+}
+
+static bool
+mentions_any(const char *text, const List *objects)
+{
+	bool		found = false;
+
+	for (int i = 0; i < list_length(objects) && !found; i++)
+		found = has_word(text, ((const NamedObject *) list_nth(objects, i))->qualified);
+	return found;
+}
+
+/* A concurrent move compares the indexes of its copy, which is in pg_catalog, with the local table's at its end. */
+static List *
+lock_and_load_definitions(Oid relid)
+{
+	if (get_rel_namespace(relid) == PG_CATALOG_NAMESPACE)
+		return NIL;
+	LockRelationOid(relid, AccessShareLock);
+	return htable_is_hbase_foreign_table(relid) ? htable_load_index_definitions(relid) : NIL;
+}
+
+static void
+note_dependents(HtableIndexWatch *watch, Oid relid, const List *objects, const char *cause)
+{
+	ListCell   *lc;
+
+	foreach(lc, lock_and_load_definitions(relid))
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+		Dependent	dependent = {relid, index->name,.cause = cause};
+
+		if (index->is_stale || is_noted(watch, relid, index->name) ||
+			!mentions_any(without_quotes(htable_index_definition_sql("", index)), objects))
+			continue;
+		dependent.before = htable_resolve_index(relid, index, &dependent.error);
+		watch->dependents = lappend(watch->dependents, memcpy(palloc_object(Dependent), &dependent, sizeof(dependent)));
+	}
+}
+
+static List *
+copy_indexed_tables(void)
+{
+	List	   *tables = NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_indexed_tables())
+	{
+		HtableIndexedTable *table = memcpy(palloc_object(HtableIndexedTable), lfirst(lc), sizeof(*table));
+
+		table->definitions = without_quotes(table->definitions);
+		tables = lappend(tables, table);
+	}
+	return tables;
+}
+
+/* A new function matters only as an overload, which may take the calls of an existing one. */
+static List *
+functions_named_like(const CreateFunctionStmt *stmt)
+{
+	char	   *name;
+	Oid			schema = QualifiedNameGetCreationNamespace(stmt->funcname, &name);
+	CatCList   *same = SearchSysCacheList1(PROCNAMEARGSNSP, CStringGetDatum(name));
+	List	   *found = NIL;
+
+	for (int i = 0; i < same->n_members; i++)
+	{
+		const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(&same->members[i]->tuple);
+
+		if (function->pronamespace == schema && function->provolatile == PROVOLATILE_IMMUTABLE)
+			found = lappend_oid(found, function->oid);
+	}
+	ReleaseSysCacheList(same);
+	return found;
+}
+
+void
+htable_index_watch_object(HtableIndexWatch *watch, Oid class, Oid oid)
+{
+	MemoryContext caller = MemoryContextSwitchTo(watch->context);
+	List	   *objects = NIL;
+	ListCell   *lc;
+
+	append_object(&objects, class, oid);
+	if (objects != NIL && class == ProcedureRelationId)
+		LockDatabaseObject(class, oid, 0, RowExclusiveLock);
+	if (objects != NIL && !watch->has_lists && OidIsValid(htable_extension_schema()))
+		watch->callers = add_callers(add_callers(add_callers(NIL, ProcedureRelationId), OperatorRelationId),
+									 CastRelationId);
+	objects = with_callers(watch, objects);
+	if (objects != NIL && !watch->has_lists)
+	{
+		watch->tables = copy_indexed_tables();
+		watch->has_lists = true;
+	}
+	foreach(lc, watch->tables)
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (mentions_any(table->definitions, objects))
+			note_dependents(watch, table->relid, objects, getObjectDescription(&(ObjectAddress) {class, oid}, false));
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+void
+htable_index_watch_new_function(HtableIndexWatch *watch, const CreateFunctionStmt *stmt)
+{
+	ListCell   *lc;
+
+	foreach(lc, functions_named_like(stmt))
+		htable_index_watch_object(watch, ProcedureRelationId, lfirst_oid(lc));
+}
+
+/* ---- after the statement ---- */
+
+static void
+refuse_statement(const HtableIndexWatch *watch, const Dependent *dependent, const char *detail, bool can_cascade)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+			 errmsg("cannot %s %s because index \"%s\" of foreign table \"%s\" depends on it",
+					watch->drops ? "drop" : "change", dependent->cause, dependent->name,
+					get_rel_name(dependent->relid)),
+			 detail != NULL ? errdetail_internal("%s", detail) : 0,
+			 errhint(can_cascade ? "Use DROP ... CASCADE to drop the index too." :
+					 "Drop the index first, and create it again afterwards.")));
+}
+
+static bool
+has_same_meaning(const Dependent *dependent, const HtableIndexDefinition *index)
+{
+	return equal(htable_resolve_index(dependent->relid, index, &(ErrorData *) {NULL}), dependent->before);
+}
+
+/* Changes nothing before it has the lock for that, and starts again then, since the definition may have changed. */
+static bool
+follow_statement(const HtableIndexWatch *watch, const Dependent *dependent, bool is_locked)
+{
+	Oid			relid = dependent->relid;
+	HtableIndexDefinition *index = htable_index_definition_named(lock_and_load_definitions(relid), dependent->name);
+	HtableIndexDefinition old;
+	const char *obstacle = NULL;
+	bool		has_lost_name;
+	bool		has_new_entries;
+
+	/* An index that has lost its objects earlier, as in a partial restore, must not fail the statement. */
+	if (index == NULL || (dependent->before == NULL && dependent->error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE))
+		return false;
+	if (dependent->before == NULL)
+		refuse_statement(watch, dependent, psprintf("The table's owner gets: %s.", dependent->error->message), false);
+	old = *index;
+	if ((has_lost_name = !has_same_meaning(dependent, index)) && !watch->drops)
+		htable_rewrite_index(relid, index, dependent->before);
+	if (has_lost_name && (watch->drops ? !watch->cascades : !has_same_meaning(dependent, index)))
+		refuse_statement(watch, dependent, NULL, watch->drops);
+	if (htable_index_is_computed(index) && !(has_lost_name && watch->drops))
+		obstacle = htable_try_to_fold_index(relid, index);
+	if (obstacle != NULL && !watch->keeps_results)
+		refuse_statement(watch, dependent, obstacle, false);
+	has_new_entries = !htable_indexes_fold_alike(relid, index, &old);
+	if (!has_lost_name && !has_new_entries)
+		return false;
+	if (!is_locked)
+	{
+		htable_lock_indexed_table(relid, watch->drops ? AccessExclusiveLock : ShareRowExclusiveLock, has_new_entries);
+		return follow_statement(watch, dependent, true);
+	}
+	if (has_new_entries || watch->drops)
+		htable_check_table_not_in_use(relid, watch->tag);
+	if (has_lost_name && watch->drops)
+	{
+		ereport(NOTICE, (errmsg("drop cascades to index %s on foreign table %s", index->name, get_rel_name(relid))));
+		htable_index_drop(relid, index->name, false);
+		return true;
+	}
+	if (has_new_entries)
+	{
+		ereport(NOTICE,
+				(errmsg("rebuilding index \"%s\" of foreign table \"%s\"", index->name, get_rel_name(relid)),
+				 errdetail("It uses %s. Writers of the table wait until this transaction ends.", dependent->cause)));
+		htable_rebuild_indexes(&(HtableIndexCommand) {.tag = watch->tag}, relid, list_make1(index));
+	}
+	else
+	{
+		htable_rewrite_index(relid, &old, dependent->before);
+		htable_index_store(relid, old.name, &old);
+	}
+	return false;
+}
+
+bool
+htable_index_watch_end(const HtableIndexWatch *watch)
+{
+	bool		has_dropped = false;
+	ListCell   *lc;
+
+	foreach(lc, watch->dependents)
+	{
+		CommandCounterIncrement();
+		has_dropped |= follow_statement(watch, lfirst(lc), false);
+	}
+	return has_dropped;
+}
+
+/* ---- indexes of releases that did not follow such DDL ---- */
+
+bool		htable_distrusts_functions = false;
+
+void
+htable_refuse_function_of_other_role(Oid function, Oid role)
+{
+	Oid			owner = GetSysCacheOid1(PROCOID, Anum_pg_proc_proowner, ObjectIdGetDatum(function));
+
+	if (!has_privs_of_role(owner, role))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("function %s belongs to role \"%s\", and may not be the one with which the index was created",
+						format_procedure(function), GetUserNameFromId(owner, false)),
+				 errhint("Drop the index, and create it again.")));
+}
+
+static const char *
+why_index_is_stale(Oid relid, const HtableIndexDefinition *index)
+{
+	HtableIndexDefinition now = *index;
+	const char *obstacle;
+	ErrorData  *error;
+
+	if (htable_resolve_index(relid, index, &error) == NULL)
+		return psprintf("Its definition gets an error: %s.", error->message);
+	if (htable_index_is_computed(index) && (obstacle = htable_try_to_fold_index(relid, &now)) != NULL)
+		return obstacle;
+	return htable_indexes_fold_alike(relid, index, &now) ? NULL : "A function has changed since the index was built.";
+}
+
+static void
+mark_stale_indexes(Oid relid)
+{
+	ListCell   *lc;
+
+	foreach(lc, lock_and_load_definitions(relid))
+	{
+		HtableIndexDefinition *index = lfirst(lc);
+		const char *reason = why_index_is_stale(relid, index);
+
+		if (reason == NULL)
+			continue;
+		htable_lock_indexed_table(relid, ShareRowExclusiveLock, false);
+		index->is_stale = true;
+		htable_index_store(relid, index->name, index);
+		ereport(WARNING,
+				(errmsg("index \"%s\" of foreign table \"%s\" is stale", index->name, get_rel_name(relid)),
+				 errdetail_internal("%s", reason), errhint(HTABLE_STALE_INDEX_HINT)));
+	}
+}
+
+/*
+ * Called by the update to 2.0.  Another role may have taken a free name, so its functions are inlined, but never run as
+ * the table's owner.
+ */
+Datum
+htable_mark_stale_indexes(PG_FUNCTION_ARGS)
+{
+	htable_distrusts_functions = true;
+	PG_TRY();
+	{
+		ListCell   *lc;
+
+		foreach(lc, copy_indexed_tables())
+			mark_stale_indexes(((HtableIndexedTable *) lfirst(lc))->relid);
+	}
+	PG_FINALLY();
+	{
+		htable_distrusts_functions = false;
+	}
+	PG_END_TRY();
+	PG_RETURN_VOID();
+}
