@@ -339,7 +339,9 @@ copy_indexed_tables(void)
 	{
 		HtableIndexedTable *table = memcpy(palloc_object(HtableIndexedTable), lfirst(lc), sizeof(*table));
 
-		table->definitions = without_quotes(table->definitions);
+		/* Most definitions have no quoted name. */
+		table->definitions = strchr(table->definitions, '\\') != NULL ? without_quotes(table->definitions) :
+			pstrdup(table->definitions);
 		tables = lappend(tables, table);
 	}
 	return tables;

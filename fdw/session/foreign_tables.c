@@ -17,22 +17,35 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-/* Returns an option's value from a catalog's array of options, or NULL. */
-static const char *
-option_in_catalog(int cache, HeapTuple tuple, AttrNumber column, const char *name)
+static List *
+options_in_catalog(int cache, HeapTuple tuple, AttrNumber column)
 {
 	bool		isnull;
 	Datum		options = SysCacheGetAttr(cache, tuple, column, &isnull);
-	DefElem    *option = isnull ? NULL : htable_option_given(untransformRelOptions(options), name);
+
+	return isnull ? NIL : untransformRelOptions(options);
+}
+
+static List *
+options_of_table(HeapTuple tuple)
+{
+	return options_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions);
+}
+
+/* Returns NULL if the option is not given. */
+static const char *
+value_of(List *options, const char *name)
+{
+	DefElem    *option = htable_option_given(options, name);
 
 	return option != NULL ? defGetString(option) : NULL;
 }
 
 /* Returns the HBase table that a row of pg_foreign_table names, in UTF-8; "" if its relation has just been dropped. */
 static const char *
-named_hbase_table(HeapTuple tuple)
+named_hbase_table(HeapTuple tuple, List *options)
 {
-	const char *given = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "table_name");
+	const char *given = value_of(options, "table_name");
 
 	given = given != NULL ? given : get_rel_name(((Form_pg_foreign_table) GETSTRUCT(tuple))->ftrelid);
 	if (given != NULL && strncmp(given, "default:", strlen("default:")) == 0)
@@ -58,7 +71,7 @@ htable_foreign_tables_of_wrapper(Oid serverid)
 		if (server == NULL || server->fdwid != wrapper)
 			continue;
 		table = palloc_object(HtableNamingTable);
-		*table = (HtableNamingTable) {form->ftrelid, named_hbase_table(tuple)};
+		*table = (HtableNamingTable) {form->ftrelid, named_hbase_table(tuple, options_of_table(tuple))};
 		found = lappend(found, table);
 	}
 	systable_endscan(scan);
@@ -91,7 +104,7 @@ any_column_has_option(Oid relid, const char *name, const char *word)
 
 	for (int i = 1; !shows && (tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(relid), Int16GetDatum(i))) != NULL; i++)
 	{
-		const char *column = option_in_catalog(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions, name);
+		const char *column = value_of(options_in_catalog(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions), name);
 
 		shows = !((Form_pg_attribute) GETSTRUCT(tuple))->attisdropped && column != NULL &&
 			(word == NULL || strcmp(column, word) == 0);
@@ -126,8 +139,8 @@ htable_time_travel_is_declared(Oid serverid, const char *table_name)
 		if (tuple == NULL)
 			continue;
 		declared = declared || htable_foreign_table_shows(lfirst_oid(lc), ":as_of") ||
-			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "as_of") != NULL ||
-			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "past_reads") != NULL;
+			value_of(options_of_table(tuple), "as_of") != NULL ||
+			value_of(options_of_table(tuple), "past_reads") != NULL;
 		ReleaseSysCache(tuple);
 	}
 	return declared;
@@ -180,6 +193,7 @@ list_indexed_tables(Snapshot snapshot)
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+		List	   *options;
 		const char *definitions;
 		const char *identity;
 		bool		is_exclusive;
@@ -188,17 +202,17 @@ list_indexed_tables(Snapshot snapshot)
 
 		if (snapshot == SnapshotAny && !htable_rollback_may_restore(tuple))
 			continue;
-		definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
-										HTABLE_INDEX_DEFINITIONS);
-		is_exclusive = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "exclusive") != NULL;
-		identity = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, HTABLE_BACKUP_IDENTITY);
+		options = options_of_table(tuple);
+		definitions = value_of(options, HTABLE_INDEX_DEFINITIONS);
+		is_exclusive = value_of(options, "exclusive") != NULL;
+		identity = value_of(options, HTABLE_BACKUP_IDENTITY);
 		if (definitions == NULL && !is_exclusive && identity == NULL)
 			continue;
 		caller = MemoryContextSwitchTo(indexed.context);
 		table = palloc_object(HtableIndexedTable);
 		*table = (HtableIndexedTable) {
-			form->ftrelid, form->ftserver, named_hbase_table(tuple), definitions != NULL ? pstrdup(definitions) : NULL,
-			identity != NULL ? pstrdup(identity) : NULL
+			form->ftrelid, form->ftserver, pstrdup(named_hbase_table(tuple, options)),
+			definitions != NULL ? pstrdup(definitions) : NULL, identity != NULL ? pstrdup(identity) : NULL
 		};
 		if (definitions != NULL)
 			tables = lappend(tables, table);
