@@ -1,12 +1,12 @@
 /*
  * scan_callbacks.h
- *		FDW callbacks that dispatch each foreign scan to fdw/scan, to fdw/compute for pushed-down aggregates, or to
+ *		FDW callbacks that dispatch each foreign scan to fdw/read/scan, to fdw/read/aggregate for pushed-down aggregates, or to
  *		fdw/files.
  */
 #ifndef HTABLE_SCAN_CALLBACKS_H
 #define HTABLE_SCAN_CALLBACKS_H
 
-#include "fdw/base/base.h"
+#include "fdw/core/base/base.h"
 
 extern bool htable_dispatch_is_parallel_safe(PlannerInfo *root, RelOptInfo *rel, RangeTblEntry *rte);
 extern void htable_dispatch_size(PlannerInfo *root, RelOptInfo *rel, Oid relid);

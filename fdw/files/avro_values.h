@@ -8,7 +8,7 @@
 #ifndef HTABLE_AVRO_VALUES_H
 #define HTABLE_AVRO_VALUES_H
 
-#include "fdw/codec/records.h"
+#include "fdw/core/codec/records.h"
 #include "files.h"
 
 /* Converts an Avro value to a Datum of `type`.  `limit` is the maximum size in bytes of any intermediate JSON. */

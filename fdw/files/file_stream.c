@@ -8,7 +8,7 @@
  */
 #include "files.h"
 
-#include "fdw/codec/codec.h"
+#include "fdw/core/codec/codec.h"
 
 /* Bytes per read of a local file; fits the processor's cache. */
 #define LOCAL_READ_CHUNK_BYTES		(256 * 1024)

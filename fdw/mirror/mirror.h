@@ -15,7 +15,7 @@
 #ifndef HTABLE_MIRROR_H
 #define HTABLE_MIRROR_H
 
-#include "fdw/admin/ddl.h"
+#include "fdw/ddl/admin/ddl.h"
 #include "regionclient/peer.h"
 
 #include "access/xlogdefs.h"

@@ -20,7 +20,7 @@
 #include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 #include "common/hashfn.h"
-#include "fdw/apply/sender.h"
+#include "fdw/write/apply/sender.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/snapmgr.h"

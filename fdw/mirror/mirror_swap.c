@@ -8,7 +8,7 @@
  * logical decoding.
  */
 #include "mirror_rows.h"
-#include "fdw/index/maintain.h"
+#include "fdw/write/index/maintain.h"
 
 #include "access/genam.h"
 #include "access/relation.h"

@@ -1,7 +1,7 @@
 /*
  * liar.c
- *		A region server that lies, for tests through SQL (t/session/lies.pl,
- *		t/write/writefaults.pl, t/session/cancel.pl).
+ *		A region server that lies, for tests through SQL (t/core/session/lies.pl,
+ *		t/write/modify/writefaults.pl, t/core/session/cancel.pl).
  *
  * Prints the port it listens on, on loopback.  It is the only server of the
  * table "t" (see fake_server.h) and of hbase:meta; ZooKeeper's part is the

@@ -3,7 +3,7 @@
  *		The lies by name (see lies.h).
  *
  * Every lie starts from the true answer, so that it is false in one thing
- * only.  Names say what is wrong; t/session/lies.pl says what must come of it.
+ * only.  Names say what is wrong; t/core/session/lies.pl says what must come of it.
  */
 #include "lies.h"
 

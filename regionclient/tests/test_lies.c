@@ -1,7 +1,7 @@
 /*
  * test_lies.c
  *		A lie of a region server is the right error or does no harm, and the
- *		client goes on.  t/session/lies.pl tells the same lies through SQL.
+ *		client goes on.  t/core/session/lies.pl tells the same lies through SQL.
  */
 #include "lies.h"
 #include "scan_check.h"

@@ -25,7 +25,7 @@ sub installed
 
 mkdir("$work/source") // die "mkdir: $!";
 mkdir("$work/elsewhere") // die "mkdir: $!";
-system("cp -r '$root/Makefile' '$root'/*.control '$root/fdw' '$root/regionclient' '$root/sql' '$work/source/'"
+system("cp -r '$root/Makefile' '$root'/*.control '$root/fdw' '$root/regionclient' '$root/extension' '$work/source/'"
 	. " && make -s -C '$work/source' PG_CONFIG='$ENV{PG_CONFIG}' clean") == 0
 	or die "cp: $?";
 

@@ -1,4 +1,4 @@
-# HTableEdges - the table behind t/codec/extreme_values.pl: the least, greatest, infinite and neighbouring values
+# HTableEdges - the table behind t/core/codec/extreme_values.pl: the least, greatest, infinite and neighbouring values
 # of each type, the types that it can be compared with, and which values each encoding can store.
 package HTableEdges;
 

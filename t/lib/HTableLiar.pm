@@ -14,7 +14,7 @@ package HTableLiar;
 use strict;
 use warnings;
 
-use FindBin;
+use File::Basename qw(dirname);
 use IPC::Open2 ();
 use HTableTest qw(escape);
 
@@ -41,7 +41,7 @@ sub varint
 sub new
 {
 	my ($class, $t) = @_;
-	my $root = "$FindBin::RealBin/../..";
+	my $root = dirname(__FILE__) . '/../..';
 	my $program = "$root/build-unit/liar";
 	system('make', '-sj2', '-C', $root, 'build-unit/liar', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 		or die "liar was not built\n";

@@ -51,12 +51,12 @@ sub complaints_of
 	return $said;
 }
 
-# Compiles fdw/base/NAME.c, which includes nothing, and whose function NAME calls another.
+# Compiles fdw/core/base/NAME.c, which includes nothing, and whose function NAME calls another.
 sub add_caller
 {
 	my ($name, $callee) = @_;
-	put_file("$copy/fdw/base/$name.c", "void $callee(void);\nvoid $name(void) { $callee(); }\n");
-	run('cc', '-c', '-o', "$objects/fdw/base/$name.o", "$copy/fdw/base/$name.c");
+	put_file("$copy/fdw/core/base/$name.c", "void $callee(void);\nvoid $name(void) { $callee(); }\n");
+	run('cc', '-c', '-o', "$objects/fdw/core/base/$name.o", "$copy/fdw/core/base/$name.c");
 	return;
 }
 
@@ -65,21 +65,21 @@ run('cp', '-rs', "$build/fdw", "$build/regionclient", $objects);
 
 is(complaints($build), 'none', 'the sources and objects keep to the layers, and have only the known cycles');
 
-like(complaints_of('fdw/codec/codec.c', '#include "fdw/plan/plan.h"'),
-	qr{^fdw/codec/codec\.c:1: fdw/plan/plan\.h stands behind fdw/codec$}m, 'a layer may not look back up');
+like(complaints_of('fdw/core/codec/codec.c', '#include "fdw/read/plan/plan.h"'),
+	qr{^fdw/core/codec/codec\.c:1: fdw/read/plan/plan\.h stands behind fdw/core/codec$}m, 'a layer may not look back up');
 like(complaints_of('regionclient/read/scanner.c', '#include "postgres.h"'),
 	qr{knows nothing of PostgreSQL}, 'the client may not include headers of PostgreSQL');
 like(complaints_of('regionclient/link/link.c', '#include <zookeeper/zookeeper.h>'),
 	qr{only quorum\.c uses ZooKeeper}, 'ZooKeeper stays in a program of its own');
-like(complaints_of('fdw/source/fetch.c', '#include "regionclient/link/link.h"'),
+like(complaints_of('fdw/read/source/fetch.c', '#include "regionclient/link/link.h"'),
 	qr{is the client's own}, 'the fdw sees public headers of the client only');
-like(complaints_of('fdw/source/overlay.c', '#include "spool.h"'),
+like(complaints_of('fdw/read/source/overlay.c', '#include "spool.h"'),
 	qr{spool\.h belongs to another stage}, 'a stage may not include the header of another');
-like(complaints_of('fdw/source/spool.c', 'ops = &htable_overlay_stage;'),
+like(complaints_of('fdw/read/source/spool.c', 'ops = &htable_overlay_stage;'),
 	qr{only pipeline\.c names stages}, 'only the builder of the pipeline names stages');
-like(complaints_of('fdw/plan/cost.c', 'if (mapping->options->snapshot != NULL)'),
+like(complaints_of('fdw/read/plan/cost.c', 'if (mapping->options->snapshot != NULL)'),
 	qr{ask the capabilities of the source}, 'the planner may not test for a snapshot');
-like(complaints_of('fdw/source/source.h', $_), qr{does not list the pointer htable_later2$}m,
+like(complaints_of('fdw/read/source/source.h', $_), qr{does not list the pointer htable_later2$}m,
 	"a pointer that could call a later layer must be listed: $_")
 	for 'extern void (*htable_later2) (int n);', 'extern const HtableCallbacks *htable_later2;',
 	'extern HtableCallback htable_later2;', 'extern void (*htable_later2[2]) (int n);';
@@ -87,7 +87,7 @@ like(complaints_of('docs/dev/architecture.md', "### Calls to later layers\n| `ht
 	qr{there is no pointer htable_gone$}m, '... and a listed one must exist');
 
 add_caller('ping', 'htable_apply_flush');
-like(complaints(), qr{^ping\.c uses htable_apply_flush of fdw/apply, which stands behind fdw/base$}m,
+like(complaints(), qr{^ping\.c uses htable_apply_flush of fdw/write/apply, which stands behind fdw/core/base$}m,
 	'a call of a later layer is found although no include shows it');
 is(complaints_of('tools/known-cycles', "ping.c uses htable_apply_flush\n\tA reason.\n"), 'none',
 	'... unless it is listed');
@@ -104,15 +104,15 @@ add_caller('pang', 'ping');
 like(complaints_of('tools/known-cycles', $entry), qr{^the cycle of ping\.c has grown: pong\.c uses pang of pang\.c$}m,
 	'a listed cycle may not gain a file');
 
-unlink "$copy/fdw/base/pang.c" or die "pang.c: $!";
+unlink "$copy/fdw/core/base/pang.c" or die "pang.c: $!";
 is(complaints(), 'none', 'an object without a source is ignored');
 like(complaints_of('tools/known-cycles', $entry), qr{pong\.c is no longer in the cycle}, 'an entry must be a cycle');
 like(complaints_of('tools/known-cycles', "ping.c uses htable_apply_flush\n\tA reason.\n"),
 	qr{no longer against the layers}, '... or a use that still exists');
 
-utime(0, 0, "$objects/fdw/base/ping.o") or die "ping.o: $!";
+utime(0, 0, "$objects/fdw/core/base/ping.o") or die "ping.o: $!";
 like(complaints(), qr{ping\.o is missing or older than its source}, 'an outdated object fails the check');
-unlink "$objects/fdw/base/ping.o" or die "ping.o: $!";
+unlink "$objects/fdw/core/base/ping.o" or die "ping.o: $!";
 like(complaints(), qr{ping\.o is missing}, '... and so does a missing one');
 
 done_testing();

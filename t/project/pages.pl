@@ -114,12 +114,12 @@ my @faults = map { faults_of($_) } @pages;
 is(join("\n", @faults), '', 'each link of ' . @pages . ' pages leads to what is there');
 
 # A released script cannot be corrected.
-my %is_frozen = map { $_ => 1 } text_of('sql/frozen.sha256') =~ m{([^/\s]+)$}mg;
+my %is_frozen = map { $_ => 1 } text_of('extension/frozen.sha256') =~ m{([^/\s]+)$}mg;
 my @sources = qw(META.json Makefile htable_fdw.control sandbox);
 find(sub {
 	$File::Find::prune = 1 if $_ eq 'node_modules';
 	push @sources, $File::Find::name if -f && !/\.(?:md|d)$/ && !$is_frozen{$_} && -T;
-}, grep { -d } qw(.ci .github bench debian docker examples expected fdw regionclient sql t tools));
+}, grep { -d } qw(.ci .github bench debian docker examples expected extension fdw regionclient sql t tools));
 is(join("\n", map { faults_of_source($_) } @sources), '', 'so does each reference in ' . @sources . ' other files');
 
 is(join(q{ }, grep { text_of($_) =~ /^<{7} /m } @pages), q{}, 'no page has the markers of a merge conflict');

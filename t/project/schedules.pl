@@ -21,7 +21,7 @@ sub lines_of
 sub names_of
 {
 	my ($pattern, $ending) = @_;
-	my @names = sort map { m{([^/]+)\Q$ending\E$} } grep { !/--/ } glob "$root/$pattern";
+	my @names = sort map { m{([^/]+)\Q$ending\E$} } glob "$root/$pattern";
 	return @names;
 }
 
@@ -39,7 +39,8 @@ sub shared_names
 is(join(' ', map { s{.*/}{}r } glob "$root/t/*.p[lym]"), '', 'no script lies directly in t/');
 
 # The scripts of t/full and t/secure have their directory in their names, and no schedule.
-my @files = grep { !m{^t/(?:full|secure|lib)/} } map { substr $_, length "$root/" } glob "$root/t/*/*.p[ly]";
+my @files = grep { !m{^t/(?:full|secure|lib)/} } map { substr $_, length "$root/" }
+	glob "$root/t/*/*.p[ly] $root/t/*/*/*.pl";
 my %files_of = (lint => ['tools/lint']);
 push @{ $files_of{ s{.*/|[.]\w+$}{}gr } }, $_ foreach @files;
 is(join("\n", map { "@{$_}" } grep { @{$_} > 1 } @files_of{ sort keys %files_of }), '',
@@ -49,8 +50,8 @@ my @scripts = map { /^([a-z]\w*)/ } lines_of('t/schedule');
 is(join(' ', sort @scripts), join(' ', sort map { m{([^/]+)[.]pl$} } @files), 'each script is in t/schedule, once');
 
 open(my $list, '-|', "$root/tools/list-tests") // die "list-tests: $!";
-my %quick_in = map { m{^(\w+)/\S+\tquick\t} ? ($1 => 1) : () } readline $list;
-my %subjects = map { m{^t/(\w+)/.*[.]pl$} ? ($1 => 1) : () } @files;
+my %quick_in = map { m{^(\S+)/\w+\tquick\t} ? ($1 => 1) : () } readline $list;
+my %subjects = map { m{^t/(.+)/\w+[.]pl$} ? ($1 => 1) : () } @files;
 is(join(' ', grep { !$quick_in{$_} } sort keys %subjects), '', 'the quick run has a script of each directory');
 
 is(join(' ', map { /^\[(\w+)\] [1-9] / } lines_of('t/schedule')),

@@ -21,7 +21,7 @@ sub complaint
 
 my $null = 'int planted(int *p) { return p == NULL ? *p : 0; }';
 like(complaint('analyze', '.c', qq{#include "$_"\n$null\n}), qr/core\.NullDereference/,
-	"a use of NULL is found after $_") for 'fdw/base/base.h', 'regionclient/wire/wire.pb-c.h';
+	"a use of NULL is found after $_") for 'fdw/core/base/base.h', 'regionclient/wire/wire.pb-c.h';
 like(complaint('analyze', '.c', qq{#include "absent.h"\n}), qr/file not found/, 'a file that cannot be parsed fails');
 like(complaint('javac-lint .', '.java', 'class Planted { java.util.List raw; }'), qr/rawtypes/,
 	'a warning of javac fails');

@@ -9,7 +9,7 @@ use HTableRpcs qw(rpcs_of rpcs_so_far);
 use HTableTest;
 use Test::More;
 
-# Exceeds PLAIN_TABLE_CACHE_TTL_MS and MISSING_CATALOG_CACHE_TTL_MS of fdw/phoenix/definition_cache.c.
+# Exceeds PLAIN_TABLE_CACHE_TTL_MS and MISSING_CATALOG_CACHE_TTL_MS of fdw/core/phoenix/definition_cache.c.
 use constant PAUSE_S => 6;
 
 my $t = HTableTest->begin('steady_counts');

@@ -28,7 +28,7 @@ import org.apache.hadoop.hbase.util.Bytes;
 
 /**
  * Reads and changes single rows as a careful application would that knows nothing of PostgreSQL's
- * locks.  It is the Java client of t/commit/history.pl.
+ * locks.  It is the Java client of t/write/commit/history.pl.
  *
  * Each line of standard input is a command with tab-separated arguments, and gets one line as its
  * answer.  All cells are in the family "cf".  Values are written as in Script.

@@ -14,10 +14,10 @@ ASSERT_CFLAGS='-fsanitize=undefined -DRC_ASSERTIONS'
 # assert_link_sources DIRECTORY: creates a tree of symbolic links to the sources.  The instrumented objects are
 # built there, so that alternating with an ordinary sandbox rebuilds nothing.
 assert_link_sources() {
-    mkdir -p "$1/sql" &&
+    mkdir -p "$1/extension" &&
         find "$1" -type l -delete &&
         cp -rsn "$ROOT"/{Makefile,htable_fdw.control,fdw,regionclient} "$1" &&
-        cp -s "$ROOT"/sql/htable_fdw--*.sql "$1/sql" &&
+        cp -s "$ROOT"/extension/htable_fdw--*.sql "$1/extension" &&
         find "$1/fdw" "$1/regionclient" -type l \( -name '*.pb-c.*' -o ! -name '*.[ch]' ! -name '*.proto' \) -delete
 }
 

@@ -1,13 +1,13 @@
 # tests.sh - finds a test's file by its name, runs the test, and records its result.
 #
-#	joins            t/join/joins.pl: a script in the directory of any subject, also t/clients/orm.py
+#	joins            t/read/join/joins.pl: a script in the directory of any subject, also t/clients/orm.py
 #	full/chaos       t/full/chaos.pl, on the cluster
 #	secure/security  t/secure/security.pl, in the sandbox that --secure makes
 #	sql/filters      sql/filters.sql; secure/sql/filters: the same in the secured sandbox
 #	unit/test_frame  regionclient/tests/test_frame.c
 #	lint             tools/lint
 #
-# The command line may also have join/joins, t/join/joins.pl or the directory join/; see
+# The command line may also have join/joins, t/read/join/joins.pl or the directory join/; see
 # tests_meant.
 #
 # Each test writes its output to logs/NAME.log and a line to logs/times: seconds, checks passed, checks failed,
@@ -24,7 +24,6 @@ tests_begin() { : >"$TESTS_TIMES"; }
 test_file() {
     local file
     case $1 in
-        sql/*--*) return 0 ;;
         sql/*|secure/sql/*) file=${1#secure/}.sql ;;
         unit/*) file=regionclient/tests/${1#unit/}.c ;;
         lint)   file=tools/lint ;;
@@ -39,7 +38,7 @@ test_file() {
 # test_script NAME: prints the script of this name, in whichever subject's directory it is.
 test_script() {
     local file
-    for file in "$ROOT"/t/*/"$1".p[ly]; do
+    for file in "$ROOT"/t/*/"$1".p[ly] "$ROOT"/t/*/*/"$1".p[ly]; do
         file=${file#"$ROOT/"}
         case $file in
             t/full/*|t/secure/*|t/lib/*) ;;

@@ -1,0 +1,17 @@
+/*
+ * http_module.c
+ *		Wraps the client's HTTP code as a library that PostgreSQL can load.
+ *
+ * fdw/core/session/storage_config.c loads it at the first use of remote storage, so other sessions do not load libcurl.
+ */
+#include "fdw/core/base/base.h"
+
+PG_MODULE_MAGIC;
+
+extern PGDLLEXPORT const struct rc_http_library *htable_http(void);
+
+const struct rc_http_library *
+htable_http(void)
+{
+	return &rc_http_curl;
+}

@@ -1,0 +1,19 @@
+/*
+ * secure_module.c
+ *		Wraps the client's Kerberos and TLS code as a library that PostgreSQL can load.
+ *
+ * This is the only file of htable_secure that depends on PostgreSQL.  fdw/core/session/secure.c loads the library when a
+ * server's options require it, so the extension loads neither OpenSSL nor Kerberos into other sessions.
+ */
+#include "fdw/core/base/base.h"
+
+PG_MODULE_MAGIC;
+
+extern PGDLLEXPORT const struct rc_secure_library *htable_secure(void);
+
+/* Returns the library's Kerberos and TLS functions. */
+const struct rc_secure_library *
+htable_secure(void)
+{
+	return &rc_secure;
+}

@@ -1,0 +1,218 @@
+# lasting_layout.pl - a packed move chooses cells and key bytes that need no second move, an UPDATE erases dropped
+# columns, and the recipes of the manual and the hints lose nothing.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../../lib";
+
+use HTableConcurrentMove qw(differences);
+use HTableNode qw(eventually);
+use HTableTest qw(messages_of);
+use HTableUtils qw(outcome plan_of state_of text_of);
+use HTableWorkers;
+use Test::More;
+
+plan skip_all => 'the private server does not log in by Kerberos' if $ENV{HTABLE_KEYTABS};
+
+my $t = HTableTest->begin('lasting_layout', bare => 1);
+my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '');
+my $db = $pg->db;
+my $prefix = $t->table('t');
+$t->make_server($db, 'hbase');
+
+sub move
+{
+	my ($table, $name) = @_;
+	return messages_of($db, "SELECT htable_move('$table', 'hbase', '${prefix}_@{[ $name // $table ]}')");
+}
+
+sub columns_with
+{
+	my ($table, $option) = @_;
+	return outcome($db, "SELECT attname FROM pg_attribute WHERE attrelid = '$table'::regclass"
+		. " AND attfdwoptions::text ~ '$option='");
+}
+
+# ---- own cells ----
+
+$db->do(<<'SQL');
+CREATE DOMAIN document AS jsonb;
+CREATE TABLE post (id bigint PRIMARY KEY, title text, body text, image bytea, meta document, words tsvector, n int);
+ALTER TABLE post ALTER body SET STORAGE EXTERNAL;
+CREATE TABLE reading (id bigint PRIMARY KEY, hash bytea, often int, rare int, never text, secret text, scan bytea);
+INSERT INTO reading SELECT i, '\x01', nullif(i % 5 = 0, false)::int, nullif(i % 11 = 0, false)::int, NULL,
+	'secret ' || i, CASE WHEN i < 10 THEN 'secret scan'::bytea END FROM generate_series(1, 1000) i
+SQL
+like(move('post'), qr/keep their own cells: body, image, meta, words$/m, "an empty table's documents keep their cells");
+like(move('reading'), qr/keep their own cells: rare, never, scan$/m, 'so do columns that are mostly NULL');
+is(columns_with('reading', 'element'), 'hash; often; secret', '... but not small values of a type of documents');
+
+# ---- dropped columns ----
+
+sub secrets_of_row
+{
+	my ($id) = @_;
+	return outcome($db, "SELECT q FROM cells WHERE k = '\\x800000000000000$id' AND position('secret' IN v) > 0");
+}
+$db->do(q{CREATE FOREIGN TABLE cells (k bytea OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'),}
+	. q{ v bytea OPTIONS (column ':value')) SERVER hbase OPTIONS (shape 'cells', family 'd', max_versions '1',}
+	. " updatable 'false', table_name '${prefix}_reading')");
+my $drop = 'ALTER TABLE reading DROP secret, DROP scan, DROP often';
+$db->do("BEGIN; ALTER FOREIGN TABLE reading OPTIONS (SET exclusive 'false'); $drop;"
+	. q{ UPDATE reading SET hash = hash WHERE id = 7; CREATE TEMP TABLE kept AS SELECT v FROM cells WHERE q = '_'}
+	. q{ AND k = '\x8000000000000007'});
+is(outcome($db, q{SELECT position('secret' IN v) > 0 FROM kept}), 1,
+	"a shared table, whose COMMIT may fail after its writes, keeps the values in the DROP's transaction");
+$db->do('ROLLBACK');
+my $without_mvcc = q{ALTER FOREIGN TABLE reading OPTIONS (mvcc 'off')};
+for my $mode (qw(through transaction))
+{
+	$db->do($mode eq 'through' ? $without_mvcc : 'ALTER FOREIGN TABLE reading OPTIONS (DROP mvcc)');
+	$db->do("BEGIN; SET LOCAL htable_fdw.write_mode = '$mode'; $drop;"
+		. q{ UPDATE reading SET hash = '\x02' WHERE id = 5; ROLLBACK});
+	is(outcome($db, q{SELECT often, secret, encode(scan, 'escape') FROM reading WHERE id = 5}),
+		'1,secret 5,secret scan', "mode $mode: a ROLLBACK brings dropped columns back with their values");
+}
+$db->do("BEGIN; $drop; UPDATE reading SET hash = hash WHERE id = 1; COMMIT");
+$db->do($_) for 'UPDATE reading SET hash = NULL WHERE id BETWEEN 2 AND 3', $without_mvcc,
+	q{BEGIN; SET LOCAL htable_fdw.write_mode = 'through'; UPDATE reading SET hash = '\x03' WHERE id = 4; COMMIT},
+	q{INSERT INTO reading VALUES (5) ON CONFLICT (id) DO UPDATE SET hash = reading.hash || '\x04'};
+is(join('|', map { secrets_of_row($_) } 1 .. 6), '|||||_; scan', 'an UPDATE erases the dropped values of its rows');
+is(outcome($db, q{SELECT id, encode(hash, 'hex') FROM reading WHERE id < 7}),
+	'1,01; 2,NULL; 3,NULL; 4,03; 5,0204; 6,01', '... and keeps the others');
+
+$db->do('CREATE TABLE paper (id bigint PRIMARY KEY, kept jsonb, gone jsonb)');
+$db->do("CALL htable_move_concurrently('paper', 'hbase', '${prefix}_paper')");
+$db->do(q{INSERT INTO paper VALUES (1, '1', '1'), (2, '2', '2'); ALTER TABLE paper DROP gone});
+$db->do('CREATE FOREIGN TABLE margin (id bigint, gone jsonb) SERVER hbase'
+	. " OPTIONS (table_name '${prefix}_paper', family 'd', key 'id', encoding 'postgres')");
+$db->do($_) for q{UPDATE paper SET kept = kept || '0' WHERE id = 1},
+	q{ALTER FOREIGN TABLE margin OPTIONS (updatable 'false')}, q{UPDATE paper SET kept = kept || '0' WHERE id = 2};
+is(outcome($db, 'TABLE margin'), '1,1; 2,NULL',
+	"a table without packed columns erases too, but not another writer's cell");
+
+# ---- keys that can become wider ----
+
+$db->do(<<'SQL');
+CREATE DOMAIN number AS int;
+CREATE TABLE invoice (id int GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY, n int); CREATE INDEX ON invoice (n);
+CREATE TABLE line (invoice number REFERENCES invoice, place smallserial, plain int, n int,
+	PRIMARY KEY (invoice, place, plain)); CREATE UNIQUE INDEX ON line (place, invoice);
+INSERT INTO invoice SELECT i, i % 7 FROM generate_series(-50, 50) i UNION VALUES (2147483647, 1), (-2147483648, 1);
+INSERT INTO line (invoice, plain) SELECT id, 0 FROM invoice;
+INSERT INTO line (invoice, plain) SELECT 1, i FROM generate_series(1, 3000) i;
+CREATE SCHEMA twin; CREATE TABLE twin.invoice AS TABLE invoice; CREATE TABLE twin.line AS TABLE line
+SQL
+unlike(move('invoice'), qr/WARNING/, 'a packed move does not warn of its key');
+$db->do("CALL htable_move_concurrently('line', 'hbase', '${prefix}_line')");
+is(join(' ', map { columns_with($_, 'length') } qw(invoice line)), 'id invoice; place',
+	'a key column gets 8 bytes if it has a sequence or a foreign key');
+
+sub differing_queries
+{
+	return join "\n", grep { outcome($db, s/@/twin./gr) ne outcome($db, s/@//gr) }
+		'TABLE @invoice', 'SELECT min(id), max(id), count(*) FROM @invoice', 'SELECT id FROM @invoice WHERE n = 1',
+		(map {"SELECT count(*) FROM \@invoice WHERE id $_"} '< 3e9', '> -3000000000', '= 3000000000', '> 49.5::float8'),
+		'SELECT id FROM @invoice ORDER BY id DESC LIMIT 2', 'SELECT * FROM @line WHERE place IN (7, 40000)',
+		'SELECT DISTINCT invoice FROM @line WHERE invoice > 45', 'SELECT place FROM @line ORDER BY place LIMIT 3',
+		'SELECT n, place FROM @invoice JOIN (SELECT invoice id, place FROM @line) l USING (id) WHERE id > 48';
+}
+sub rows_written { return $pg->value('SELECT sum(rows_written) FROM htable_stat_servers') }
+like(plan_of($db, 'SELECT * FROM line WHERE place = 7'), qr/found by index/, 'an index of such columns is used');
+is(differing_queries(), '', 'queries find what they find in local tables');
+$db->do('CREATE FOREIGN TABLE outdated (id int OPTIONS (column \':key\', length \'8\')) SERVER hbase'
+	. " OPTIONS (table_name '${prefix}_invoice', family 'd', encoding 'postgres', updatable 'false')");
+
+my $written = rows_written();
+$db->do("ALTER TABLE $_.invoice ALTER id TYPE bigint; ALTER TABLE $_.line ALTER invoice TYPE bigint,"
+	. ' ALTER place TYPE int') for qw(public twin);
+is(rows_written() - $written, 0, 'the keys become wider without a write');
+$db->do("INSERT INTO $_.invoice VALUES (3000000000, 1); INSERT INTO $_.line VALUES (3000000000, 40000, 0)")
+	for qw(public twin);
+is(differing_queries(), '', '... and take wider values');
+is(join(' ', map { state_of($db, $_) } 'INSERT INTO line VALUES (3000000001, 1, 0)', 'DELETE FROM invoice WHERE id = 7',
+	'INSERT INTO invoice VALUES (7)', 'INSERT INTO line VALUES (3000000000, 40000, 1)'), '23503 23503 23505 23505',
+	'... with their constraints');
+is(outcome($db, q{SELECT sum(bad) FROM htable_check_table('line')}), 0, '... and indexes');
+is(state_of($db, $_), '22003', "an outdated declaration fails: $_") for map {"SELECT $_ FROM outdated"} qw(id max(id));
+is(state_of($db, 'ALTER TABLE line ALTER place TYPE smallint'), '22003', 'a narrower type must hold all keys');
+
+$db->do('CREATE TABLE young (id serial PRIMARY KEY, n int)');
+move('young');
+$db->do('ALTER TABLE young ALTER id DROP DEFAULT');
+is(state_of($db, "BEGIN; INSERT INTO young VALUES (1); ALTER TABLE young ALTER id TYPE $_"), '0A000',
+	"a key with rows cannot become $_") and $db->do('ROLLBACK') for qw(text numeric float8);
+is(outcome($db, q{ALTER TABLE young ALTER id TYPE text; INSERT INTO young VALUES ('a')}), 1, '... unlike an empty one');
+
+$db->do('CREATE TABLE event (at serial, id serial, PRIMARY KEY (at, id)) PARTITION BY LIST (at);'
+	. ' CREATE TABLE old PARTITION OF event DEFAULT');
+is(join(' ', move('old') =~ /key column "(\w+)" .* can no longer become a bigint/g), 'id',
+	"a partition's move warns of its parent's key, except for the partition key");
+
+$db->do(q{ALTER SERVER hbase OPTIONS (move_layout 'cells'); CREATE TABLE loose (id serial PRIMARY KEY, n int)});
+like(move('loose') . columns_with('loose', 'length'), qr/key column "id" .* can no longer become a bigint.*\n$/s,
+	'a move into cells keeps the bytes of its key, and warns');
+
+# ---- recipes ----
+
+my %guide = map { $_ => text_of("$FindBin::RealBin/../../../docs/guide/$_.md") } qw(migrations moving);
+
+sub blocks_of
+{
+	my ($page, $title) = @_;
+	my ($section) = $guide{$page} =~ /^## $title\n(.*?)(?:^## |\z)/ms;
+	return $section =~ /^```sql\n(.*?)^```/msg;
+}
+
+for my $layout (qw(cells packed))
+{
+	$db->do("ALTER SERVER hbase OPTIONS (SET move_layout '$layout'); CREATE TABLE payment (id bigint PRIMARY KEY,"
+		. ' cents int); INSERT INTO payment SELECT i * 2, i FROM generate_series(1, 12000) i;'
+		. ' CREATE TABLE ledger (LIKE payment INCLUDING ALL); INSERT INTO ledger TABLE payment');
+	move('payment', $layout);
+	my $workers = HTableWorkers->new($pg);
+	my $write = sub {
+		my $id = int rand 26_000;
+		my $sql = ("UPDATE @ SET cents = nullif(coalesce(cents, 0) + 1, $id / 4 + 1) WHERE id = $id",
+			"INSERT INTO @ (id, cents) VALUES ($id, 5) ON CONFLICT (id) DO UPDATE SET cents = 6")[ rand 2 ];
+		return eval { $pg->db->do(join '; ', map { $sql =~ s/@/$_/r } qw(ledger payment)) } ? "wrote $id" : "failed $@";
+	};
+	my @writers = map { $workers->start("writer$_", $write) } 1, 2;
+	for my $block (blocks_of('migrations', 'Types'))
+	{
+		my $before = $workers->logged('wrote');
+		$db->do($block);
+		eventually(sub { $workers->logged('wrote') > $before + 100 });
+	}
+	$workers->stop(@writers);
+	is(join(' ', differences($db, 'payment', 'ledger'), $pg->value('SELECT pg_typeof(cents) FROM payment LIMIT 1'),
+		$workers->logged('failed')), '0 bigint', "$layout: replacing a column in batches loses no write");
+	$db->do('DROP FOREIGN TABLE payment; DROP TABLE ledger');
+}
+
+$db->do(q{CREATE TABLE shipment (id int PRIMARY KEY, mail text, phone text);
+	INSERT INTO shipment VALUES (1, 'a@b', 1)});
+move('shipment');
+$db->do('CREATE DATABASE reports');
+$pg->shell('pg_dump --schema-only -U postgres app | psql -q -U postgres reports') or die $pg->printed;
+$db->do('ALTER TABLE shipment DROP mail');
+$db->do(s/(?:'hbase', |=> )'\Kshipment/${prefix}_shipment/gr)
+	for split /\n/, join '', blocks_of('moving', 'Moving a table again');
+is(outcome($db, 'TABLE shipment') . ' ' . state_of($pg->session('reports'), 'TABLE shipment'), '1,1 HV00R',
+	"after a table is moved again, another database's declaration fails");
+
+for my $columns ('a int, "B c" int NOT NULL, UNIQUE (a), UNIQUE ("B c")', 'a int, rowid int')
+{
+	$db->do("CREATE TABLE keyless ($columns); INSERT INTO keyless VALUES (1, 2), (3, 4)");
+	my $call = "CALL htable_move_concurrently('keyless', 'hbase', '${prefix}_keyless@{[ length $columns ]}')";
+	state_of($db, $call);
+	$db->do($_) for $db->errstr =~ /^([A-Z]+ [A-Za-z].*;)$/mg;
+	is(state_of($db, $call) . $pg->value('SELECT sum(a) FROM keyless'), 4,
+		"the hint gives a primary key to ($columns)");
+	$db->do('DROP FOREIGN TABLE keyless');
+}
+
+$pg->finish;
+$t->finish;
+done_testing;
