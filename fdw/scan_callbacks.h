@@ -1,7 +1,7 @@
 /*
  * scan_callbacks.h
- *		FDW callbacks that dispatch each foreign scan to fdw/read/scan, to fdw/read/aggregate for pushed-down aggregates, or to
- *		fdw/files.
+ *		FDW callbacks that dispatch each foreign scan to fdw/read/scan, to fdw/read/aggregate for pushed-down
+ *		aggregates, or to fdw/files.
  */
 #ifndef HTABLE_SCAN_CALLBACKS_H
 #define HTABLE_SCAN_CALLBACKS_H

@@ -66,7 +66,10 @@ run('cp', '-rs', "$build/fdw", "$build/regionclient", $objects);
 is(complaints($build), 'none', 'the sources and objects keep to the layers, and have only the known cycles');
 
 like(complaints_of('fdw/core/codec/codec.c', '#include "fdw/read/plan/plan.h"'),
-	qr{^fdw/core/codec/codec\.c:1: fdw/read/plan/plan\.h stands behind fdw/core/codec$}m, 'a layer may not look back up');
+	qr{^fdw/core/codec/codec\.c:1: fdw/read/plan/plan\.h stands behind fdw/core/codec$}m,
+	'a layer may not look back up');
+like(complaints_of('fdw/read/plan/cost.c', '#include "fdw/files/files.h"'),
+	qr{group read may not use fdw/files/files\.h$}m, 'a group includes only the groups below it in the picture');
 like(complaints_of('regionclient/read/scanner.c', '#include "postgres.h"'),
 	qr{knows nothing of PostgreSQL}, 'the client may not include headers of PostgreSQL');
 like(complaints_of('regionclient/link/link.c', '#include <zookeeper/zookeeper.h>'),
@@ -91,6 +94,10 @@ like(complaints(), qr{^ping\.c uses htable_apply_flush of fdw/write/apply, which
 	'a call of a later layer is found although no include shows it');
 is(complaints_of('tools/known-cycles', "ping.c uses htable_apply_flush\n\tA reason.\n"), 'none',
 	'... unless it is listed');
+
+put_file("$copy/docs/diagrams/groups.dot", "xact -> files\n");
+like(complaints(), qr{group xact may not use fdw/core/}, 'the picture decides which groups those are');
+run('ln', '-sf', "$root/docs/diagrams/groups.dot", "$copy/docs/diagrams/groups.dot");
 
 my $entry = "ping.c pong.c\n\tA reason.\n";
 add_caller('ping', 'pong');

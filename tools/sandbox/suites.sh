@@ -16,8 +16,8 @@ usage: ./sandbox test [--rest | --unprivileged | NAME... | --list]
 
 The quick tests: the linters, the unit tests, the SQL tests, and some scripts of each
 directory.  Or those named, on servers that are up, building only what has changed.
-A script may be named without its directory: joins is join/joins.  A directory, such
-as mirror/ or t/mirror, names all tests in it.
+A script may be named without its directory: joins is read/join/joins.  A directory,
+such as read/ or t/mirror, names all tests in it.
 
   --rest   the other scripts, the analyzers, and the tests with Kerberos; .ci/run runs both kinds
   --unprivileged

@@ -7,7 +7,7 @@
 #	unit/test_frame  regionclient/tests/test_frame.c
 #	lint             tools/lint
 #
-# The command line may also have join/joins, t/read/join/joins.pl or the directory join/; see
+# The command line may also have read/join/joins, t/read/join/joins.pl or the directory read/join/; see
 # tests_meant.
 #
 # Each test writes its output to logs/NAME.log and a line to logs/times: seconds, checks passed, checks failed,

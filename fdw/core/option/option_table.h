@@ -1,7 +1,7 @@
 /*
  * option_table.h
- *		Declarations shared by the files of fdw/core/option: option.c (the table of options, and parsing), option_check.c
- *		(syntax checks of strings) and option_validator.c (validation in CREATE and ALTER).
+ *		Declarations shared by the files of this directory: option.c (the table of options, and parsing),
+ *		option_check.c (syntax checks of strings) and option_validator.c (validation in CREATE and ALTER).
  */
 #ifndef HTABLE_OPTION_TABLE_H
 #define HTABLE_OPTION_TABLE_H

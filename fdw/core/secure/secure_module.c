@@ -2,7 +2,7 @@
  * secure_module.c
  *		Wraps the client's Kerberos and TLS code as a library that PostgreSQL can load.
  *
- * This is the only file of htable_secure that depends on PostgreSQL.  fdw/core/session/secure.c loads the library when a
+ * This is the only file of htable_secure that depends on PostgreSQL.  session/secure.c loads the library when a
  * server's options require it, so the extension loads neither OpenSSL nor Kerberos into other sessions.
  */
 #include "fdw/core/base/base.h"

@@ -3,7 +3,7 @@
  *		SQL functions that take and delete HBase snapshots.  ROLLBACK undoes neither.
  */
 #include "ddl.h"
-#include "fdw/xact/backup_log/backup_log.h"
+#include "fdw/xact/replay/replay.h"
 
 #include <locale.h>
 #include <math.h>

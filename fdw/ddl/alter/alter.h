@@ -10,8 +10,8 @@
  *
  * Read alter.c first.
  */
-#ifndef HTABLE_MIGRATE_H
-#define HTABLE_MIGRATE_H
+#ifndef HTABLE_ALTER_H
+#define HTABLE_ALTER_H
 
 #include "fdw/read/statistics/audit.h"
 
@@ -363,4 +363,4 @@ extern void htable_migrate_notice_new_server(Oid serverid);
 extern void htable_migrate_notice_new_table(Oid relid);
 extern void htable_migrate_notice_altered_table(const HtableMigration *migration, const AlterTableStmt *stmt);
 
-#endif							/* HTABLE_MIGRATE_H */
+#endif							/* HTABLE_ALTER_H */

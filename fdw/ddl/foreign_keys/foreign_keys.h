@@ -6,8 +6,8 @@
  * They are its only stored state: PostgreSQL follows renames, and pg_dump restores them.  Read key_triggers.c for
  * their format, and key_events.c for what they do.  The refusals of writes are in index/key_guards.c.
  */
-#ifndef HTABLE_REFERENCES_H
-#define HTABLE_REFERENCES_H
+#ifndef HTABLE_FOREIGN_KEYS_H
+#define HTABLE_FOREIGN_KEYS_H
 
 #include "fdw/ddl/indexes/indexes.h"
 

@@ -8,8 +8,8 @@
  * an incomplete index, so a third scan follows them, and searches for duplicates.
  */
 #include "indexes.h"
-#include "fdw/xact/redo/redo.h"
 #include "fdw/read/source/unplanned.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "access/xact.h"
 #include "access/xlog.h"

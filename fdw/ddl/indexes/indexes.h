@@ -7,8 +7,8 @@
  *
  * Read index_commands.c first.  fdw/write/index maintains the entries.
  */
-#ifndef HTABLE_INDEX_DDL_H
-#define HTABLE_INDEX_DDL_H
+#ifndef HTABLE_INDEXES_H
+#define HTABLE_INDEXES_H
 
 #include "fdw/ddl/admin/ddl.h"
 #include "fdw/write/index/maintain.h"
@@ -166,4 +166,4 @@ extern bool htable_index_watch_end(const HtableIndexWatch *watch);
 extern void htable_refuse_function_of_other_role(Oid function, Oid role);
 extern bool htable_distrusts_functions;
 
-#endif							/* HTABLE_INDEX_DDL_H */
+#endif							/* HTABLE_INDEXES_H */

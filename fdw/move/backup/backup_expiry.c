@@ -6,6 +6,7 @@
  * needs the log from the backup whose snapshots would survive a loss in HBase, and that may be an exported one.
  */
 #include "backup.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "access/heapam.h"
 #include "access/table.h"

@@ -4,6 +4,7 @@
  *		that, and htable_restore acts on it.
  */
 #include "backup.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "access/table.h"
 #include "access/transam.h"

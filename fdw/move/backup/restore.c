@@ -8,6 +8,7 @@
  */
 #include "backup.h"
 #include "fdw/mirror/mirror.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "access/table.h"
 #include "access/xact.h"

@@ -6,8 +6,8 @@
  * shows that they belong to the move on this server, since a copy of the database has the same state as its original.
  */
 #include "concurrent_move.h"
+#include "fdw/xact/replay/replay.h"
 
-#include "fdw/xact/redo/redo.h"
 
 #include "access/xact.h"
 #include "catalog/dependency.h"

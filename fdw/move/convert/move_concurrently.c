@@ -9,8 +9,8 @@
  * The copy follows the table's indexes, so the application may create and drop them.
  */
 #include "concurrent_move.h"
+#include "fdw/xact/replay/replay.h"
 
-#include "fdw/xact/redo/redo.h"
 
 #include "access/table.h"
 #include "access/xact.h"

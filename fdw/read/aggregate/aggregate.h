@@ -6,8 +6,8 @@
  * all its aggregates as PostgreSQL would.  aggregate_scan.c requests them, and validates that every counted cell
  * decodes.  If the endpoint is missing or a cell is bad, it runs the fallback plan, which reads the rows.
  */
-#ifndef HTABLE_COMPUTE_H
-#define HTABLE_COMPUTE_H
+#ifndef HTABLE_AGGREGATE_H
+#define HTABLE_AGGREGATE_H
 
 #include "fdw/read/plan/plan.h"
 #include "fdw/read/scan/scan.h"
@@ -82,4 +82,4 @@ extern TupleTableSlot *htable_aggregate_scan_next(ForeignScanState *node);
 extern void htable_aggregate_scan_rescan(ForeignScanState *node);
 extern void htable_aggregate_scan_explain(const ForeignScanState *node, ExplainState *es);
 
-#endif							/* HTABLE_COMPUTE_H */
+#endif							/* HTABLE_AGGREGATE_H */

@@ -9,8 +9,8 @@
  * It also does so if a region server does not finish its part in time.
  */
 #include "aggregate.h"
-#include "fdw/xact/redo/redo.h"
 #include "fdw/read/statistics/statistics.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "executor/executor.h"
 #include "utils/builtins.h"

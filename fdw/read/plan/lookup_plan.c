@@ -1,7 +1,7 @@
 /*
  * lookup_plan.c
- * Builds paths and plans for the inner scan of a batched lookup join (fdw/read/join), which reads for many outer rows at a
- * time.
+ * Builds paths and plans for the inner scan of a batched lookup join (fdw/read/join), which reads for many outer rows
+ * at a time.
  *
  * The path is that of a nested loop's inner side, with key conditions on values of the outer side.  A node on the outer
  * side provides these values for all rows that it has read ahead.

@@ -4,7 +4,7 @@
  *		for scans, a fetch is the bottom of the pipeline.
  */
 #include "source.h"
-#include "fdw/xact/redo/redo.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "executor/executor.h"
 #include "miscadmin.h"

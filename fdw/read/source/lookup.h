@@ -2,9 +2,9 @@
  * lookup.h
  *		State that the outer and inner side of a batched lookup join share.
  *
- * A nested loop passes one outer row at a time to the inner scan.  A node on its outer side (fdw/read/join) reads ahead, and
- * publishes the operands of the scan's conditions for a whole batch of outer rows.  The scan reads the matches of the
- * batch at once, and returns those of the join's current outer row.
+ * A nested loop passes one outer row at a time to the inner scan.  A node on its outer side (read/join) reads ahead,
+ * and publishes the operands of the scan's conditions for a whole batch of outer rows.  The scan reads the matches of
+ * the batch at once, and returns those of the join's current outer row.
  */
 #ifndef HTABLE_LOOKUP_H
 #define HTABLE_LOOKUP_H

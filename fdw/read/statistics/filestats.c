@@ -6,7 +6,7 @@
  * the ratio of rows to cells.
  */
 #include "statistics.h"
-#include "fdw/xact/redo/redo.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "common/hashfn.h"
 #include "utils/memutils.h"

@@ -13,6 +13,7 @@
  * with one durability, so actions on a row take effect in their order.
  */
 #include "sender.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "miscadmin.h"
 #include "storage/ipc.h"

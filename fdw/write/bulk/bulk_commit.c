@@ -7,6 +7,7 @@
  * callback must not wait.
  */
 #include "bulk_parts.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "storage/ipc.h"
 

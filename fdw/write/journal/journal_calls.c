@@ -6,7 +6,7 @@
  * function, so it sees only what it could select, and finishes only rows of tables that it may write.
  */
 #include "journal.h"
-#include "fdw/xact/backup_log/backup_log.h"
+#include "fdw/xact/replay/replay.h"
 
 #include "access/table.h"
 #include "access/xlog.h"

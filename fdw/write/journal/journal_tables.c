@@ -6,7 +6,7 @@
  * a table has been emptied, its rows look as if that COMMIT's missing rows could still be written.
  */
 #include "journal.h"
-#include "fdw/xact/backup_log/backup_log.h"
+#include "fdw/xact/replay/replay.h"
 
 #include <sys/stat.h>
 

@@ -17,8 +17,8 @@
  *
  * In SERIALIZABLE the images also show a reader its conflicts (mvcc_serializable.c).  Read mvcc_table.c first.
  */
-#ifndef HTABLE_UNDO_H
-#define HTABLE_UNDO_H
+#ifndef HTABLE_MVCC_H
+#define HTABLE_MVCC_H
 
 #include "fdw/xact/pending/pending.h"
 
@@ -222,4 +222,4 @@ extern void htable_conflict_of_duplicate(const HtableMapping *mapping, const cha
 /* Locks the tables to which an ALTER SERVER gives "mvcc", or from which it takes it, as ALTER FOREIGN TABLE would. */
 extern void htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt, void (*lock_tables) (List *, LOCKMODE));
 
-#endif							/* HTABLE_UNDO_H */
+#endif							/* HTABLE_MVCC_H */

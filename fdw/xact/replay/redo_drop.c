@@ -5,7 +5,7 @@
  * A replay needs the server's user mappings and the table htable_redo, which CASCADE drops first, in any order.  But
  * DROP locks all its objects before it removes one, so the session's locks show what is about to go.
  */
-#include "fdw/xact/redo/redo.h"
+#include "replay.h"
 
 #include "access/table.h"
 #include "access/xact.h"

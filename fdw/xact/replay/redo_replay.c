@@ -4,7 +4,7 @@
  *
  * A table that fails does not keep the other tables from getting their rows.
  */
-#include "fdw/xact/backup_log/backup_log.h"
+#include "replay.h"
 
 #include "access/table.h"
 #include "access/xact.h"

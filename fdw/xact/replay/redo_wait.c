@@ -11,7 +11,7 @@
  *
  * A COMMIT's key ranges include other rows.  While its session sends, its row locks tell them from its own.
  */
-#include "fdw/xact/redo/redo.h"
+#include "replay.h"
 #include "fdw/xact/pending/pending.h"
 
 #include "access/parallel.h"

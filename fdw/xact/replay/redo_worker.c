@@ -5,7 +5,7 @@
  * A database has at most one such worker, and only while it has such entries.  The session that abandons an entry
  * starts it.  After a restart, or if no process was free, any later transaction with this library loaded does.
  */
-#include "fdw/xact/redo/redo.h"
+#include "replay.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"

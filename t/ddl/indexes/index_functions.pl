@@ -130,7 +130,7 @@ subtest 'a committed change' => sub {
 	is(insert($other, ' a'), '23505', '... also for the other session');
 	is(state_of($db, "SET LOCAL ROLE $author; " . function('lib.norm(text)', $old)), '42501',
 		"only the table's owner may cause a rebuild");
-	is(state_of($db, "SET LOCAL ROLE $author; " . function('lib.norm(text)', $new)), '', '... but others may repeat it');
+	is(state_of($db, "SET LOCAL ROLE $author; " . function('lib.norm(text)', $new)), '', 'others may repeat it');
 };
 
 subtest 'locks' => sub {
@@ -153,7 +153,8 @@ subtest 'locks' => sub {
 sub unnoticed
 {
 	my ($ddl) = @_;
-	my $rename = q{UPDATE pg_foreign_table SET ftoptions = ARRAY(SELECT replace(o, '%s', '%s') FROM unnest(ftoptions) o)};
+	my $rename = q{UPDATE pg_foreign_table SET ftoptions = ARRAY(SELECT replace(o, '%s', '%s')}
+		. q{ FROM unnest(ftoptions) o)};
 	return $db->do(join '; ', sprintf($rename, 'lib.', 'gone.'), $ddl, sprintf $rename, 'gone.', 'lib.');
 }
 

@@ -152,7 +152,8 @@ my $names_table = qr/htable_(?:drop_table|alter_family|split|flush|compact|set_e
 # Returns the manual's SQL blocks and statements that call a function with the name of an HBase table.
 sub recipes_with_hbase_names
 {
-	my $text = join '', map { text_of($_) } map { glob "'$FindBin::RealBin/../../../$_.md'" } qw(README docs/*/* docs/*);
+	my $text = join '', map { text_of($_) } map { glob "'$FindBin::RealBin/../../../$_.md'" }
+		qw(README docs/*/* docs/*);
 	return grep {/$names_table/} $text =~ /^ *```sql\n(.*?)^ *```$/msg, $text =~ /`((?:DROP|SELECT) [^`\n]*)`/g;
 }
 

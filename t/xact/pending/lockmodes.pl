@@ -173,7 +173,8 @@ for my $case (
 	[ 'nested subtransactions', 'BEGIN',
 		q{DO $$ BEGIN FOR i IN 1..50 LOOP BEGIN DELETE FROM two WHERE id = 6 * i;}
 			. q{ BEGIN DELETE FROM two WHERE id BETWEEN 6 * i - 5 AND 6 * i - 1;}
-			. q{ EXCEPTION WHEN division_by_zero THEN END; EXCEPTION WHEN division_by_zero THEN END; END LOOP; END $$} ],
+			. q{ EXCEPTION WHEN division_by_zero THEN END;}
+			. q{ EXCEPTION WHEN division_by_zero THEN END; END LOOP; END $$} ],
 	[ 'keys of a list', 'BEGIN', 'UPDATE two SET n = 1 WHERE id IN (' . join(', ', 1 .. 300) . ')' ],
 	[ 'rows of FOR UPDATE NOWAIT', 'BEGIN', 'SELECT FROM two WHERE id BETWEEN 1 AND 300 FOR UPDATE NOWAIT' ],
 	[ 'transactions of one message',
