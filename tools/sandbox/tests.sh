@@ -42,7 +42,7 @@ test_script() {
         file=${file#"$ROOT/"}
         case $file in
             t/full/*|t/secure/*|t/lib/*) ;;
-            *) echo "$file"; return ;;
+            *) if [ -f "$ROOT/$file" ]; then echo "$file"; return; fi ;;
         esac
     done
 }

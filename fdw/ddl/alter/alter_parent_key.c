@@ -47,19 +47,23 @@ htable_retypes_key(const AlterTableStmt *stmt, Oid parent)
 	foreach(lc, stmt->cmds)
 	{
 		const AlterTableCmd *command = lfirst(lc);
+		bool		is_key = (command->subtype == AT_AlterColumnType || command->subtype == AT_DropNotNull) &&
+			(has_partition_key(parent, list_make1(makeString(command->name))) ||
+			 bms_is_member(get_attnum(parent, command->name) - FirstLowInvalidHeapAttributeNumber, primary_key));
 
 		if (command->subtype == AT_AlterColumnType)
-			retypes |= has_partition_key(parent, list_make1(makeString(command->name))) ||
-				bms_is_member(get_attnum(parent, command->name) - FirstLowInvalidHeapAttributeNumber, primary_key);
+			retypes |= is_key;
+		else if (command->subtype == AT_DropNotNull)
+			may_need_key |= is_key;
 		else
-			may_need_key |= command->subtype != AT_ColumnDefault && command->subtype != AT_SetNotNull &&
-				command->subtype != AT_DropNotNull;
+			may_need_key |= command->subtype != AT_ColumnDefault && command->subtype != AT_SetNotNull;
 	}
 	if (retypes && may_need_key)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
 				 errmsg("cannot change the type of a key column of table \"%s\"", stmt->relation->relname),
-				 errdetail("The statement also changes more than types, defaults and NOT NULL."),
+				 errdetail("The statement also drops NOT NULL from the key, or changes more than types, "
+						   "defaults and NOT NULL."),
 				 errhint("Change the type in a statement of its own.")));
 	return retypes;
 }

@@ -13,6 +13,7 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
 #include "commands/defrem.h"
 #include "commands/event_trigger.h"
 #include "commands/tablecmds.h"
@@ -22,7 +23,9 @@
 #include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/builtins.h"
+#include "utils/regproc.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 PG_FUNCTION_INFO_V1(htable_check_index_command);
 
@@ -252,6 +255,19 @@ create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 		show_index_on_parent(parent, raw, index->name, sql);
 }
 
+void
+htable_refuse_function_of_other_role(Oid function, Oid role)
+{
+	Oid			owner = GetSysCacheOid1(PROCOID, Anum_pg_proc_proowner, ObjectIdGetDatum(function));
+
+	if (!has_privs_of_role(owner, role))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("function %s belongs to role \"%s\", and may not be the one with which the index was created",
+						format_procedure(function), GetUserNameFromId(owner, false)),
+				 errhint("Drop the index, and create it again.")));
+}
+
 static bool
 refuse_untrusted_function(Oid function, void *role)
 {
@@ -269,7 +285,7 @@ accept_current_names(Oid relid, HtableIndexDefinition *index)
 
 	if (stmt == NULL)
 	{
-		error->hint = "Restore the missing object, or drop the index and create it again.";
+		error->hint = "Make the object available to the table's owner, or drop the index and create it again.";
 		error->cursorpos = 0;
 		ReThrowError(error);
 	}

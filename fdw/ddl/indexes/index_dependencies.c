@@ -27,7 +27,6 @@
 #include "utils/catcache.h"
 #include "utils/fmgroids.h"
 #include "utils/formatting.h"
-#include "utils/regproc.h"
 #include "utils/syscache.h"
 
 PG_FUNCTION_INFO_V1(htable_mark_stale_indexes);
@@ -41,7 +40,7 @@ typedef struct NamedObject
 	const char *qualified;		/* As a definition has it. */
 } NamedObject;
 
-/* A user's object whose result depends on others: an immutable function, an operator or a cast. */
+/* A user's object whose result depends on others: a function, an operator or a cast. */
 typedef struct Caller
 {
 	Oid			class;
@@ -65,7 +64,9 @@ struct HtableIndexWatch
 	const char *tag;
 	bool		drops;
 	bool		cascades;
-	bool		keeps_results;	/* ALTER FUNCTION may end inlining, but then leaves the stored body right. */
+	bool		keeps_results;	/* The statement may end inlining, but leaves the stored bodies right. */
+	const CreateFunctionStmt *replacement;
+	const char *replaced_code;	/* That of the functions with its name, before the statement. */
 	bool		has_lists;
 	List	   *tables;			/* A copy of htable_indexed_tables, which each dropped foreign table invalidates. */
 	List	   *callers;		/* Those that no changed object has led to yet. */
@@ -141,27 +142,41 @@ name_object(Oid class, Oid oid)
 	return object;
 }
 
-/* Returns NULL for a function that cannot call others when an index is folded. */
+/* PostgreSQL inlines a function in SQL whatever its volatility, and evaluates an immutable one for constants. */
+static bool
+may_be_folded(const FormData_pg_proc *function)
+{
+	return function->prolang == SQLlanguageId || function->provolatile == PROVOLATILE_IMMUTABLE;
+}
+
 static char *
-source_of_function(HeapTuple tuple)
+code_of_function(HeapTuple tuple)
 {
 	static const AttrNumber texts[] = {Anum_pg_proc_prosrc, Anum_pg_proc_prosqlbody, Anum_pg_proc_proargdefaults};
-	const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(tuple);
-	char	   *source = "";
+	char	   *code = "";
 	bool		is_null;
 
-	if (function->provolatile != PROVOLATILE_IMMUTABLE || function->prolang == ClanguageId ||
-		function->prolang == INTERNALlanguageId)
-		return NULL;
 	for (int i = 0; i < lengthof(texts); i++)
 	{
 		Datum		value = SysCacheGetAttr(PROCOID, tuple, texts[i], &is_null);
 
 		if (!is_null)
-			source = psprintf("%s %s", source, TextDatumGetCString(value));
+			code = psprintf("%s %s", code, TextDatumGetCString(value));
 	}
-	source = without_quotes(source);
-	return psprintf("%s %s%s", source, asc_tolower(source, strlen(source)),
+	return code;
+}
+
+/* Returns NULL for a function that cannot call others when an index is folded. */
+static char *
+source_of_function(HeapTuple tuple)
+{
+	const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(tuple);
+	const char *code;
+
+	if (!may_be_folded(function) || function->prolang == ClanguageId || function->prolang == INTERNALlanguageId)
+		return NULL;
+	code = without_quotes(code_of_function(tuple));
+	return psprintf("%s %s%s", code, asc_tolower(code, strlen(code)),
 					heap_attisnull(tuple, Anum_pg_proc_proconfig, NULL) ? "" : " search_path");
 }
 
@@ -208,6 +223,9 @@ append_object(List **objects, Oid class, Oid oid)
 
 	if (object.name == NULL)
 		return;
+	/* Waits for the sessions that are folding the function into an index. */
+	if (class == ProcedureRelationId)
+		htable_lock_function(GetSysCacheHashValue1(PROCOID, ObjectIdGetDatum(oid)), RowExclusiveLock);
 	object.name = without_quotes(object.name);
 	object.schema = object.schema != NULL ? without_quotes(object.schema) : NULL;
 	object.qualified = object.schema != NULL ? psprintf("%s.%s", object.schema, object.name) :
@@ -223,7 +241,7 @@ may_call(const Caller *caller, const NamedObject *object)
 		(object->schema == NULL || has_word(caller->source, object->schema) || has_word(caller->source, "search_path"));
 }
 
-/* Appends the objects that may call those of the list, directly or not.  Waits for sessions that are folding them. */
+/* Appends the objects that may call those of the list, directly or not. */
 static List *
 with_callers(HtableIndexWatch *watch, List *objects)
 {
@@ -239,7 +257,6 @@ with_callers(HtableIndexWatch *watch, List *objects)
 
 			if (!may_call(caller, object) && !has_word(caller->source, oid))
 				continue;
-			LockDatabaseObject(caller->class, caller->oid, 0, RowExclusiveLock);
 			append_object(&objects, caller->class, caller->oid);
 			watch->callers = foreach_delete_current(watch->callers, lc);
 		}
@@ -252,7 +269,7 @@ with_callers(HtableIndexWatch *watch, List *objects)
 HtableIndexWatch *
 htable_index_watch_begin(const Node *stmt)
 {
-	HtableIndexWatch watch = {CurrentMemoryContext,.keeps_results = IsA(stmt, AlterFunctionStmt)};
+	HtableIndexWatch watch = {CurrentMemoryContext};
 
 	if (IsA(stmt, DropStmt) || IsA(stmt, DropOwnedStmt))
 	{
@@ -269,12 +286,12 @@ htable_index_watch_begin(const Node *stmt)
 			return NULL;
 	}
 	else if (IsA(stmt, AlterFunctionStmt))
-		watch.keeps_results = htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "strict") == NULL;
+		watch.keeps_results = htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "strict") == NULL &&
+			htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "volatility") == NULL;
 	else if (!IsA(stmt, CreateFunctionStmt) && !IsA(stmt, RenameStmt) && !IsA(stmt, AlterObjectSchemaStmt) &&
 			 !(IsA(stmt, AlterEnumStmt) && ((const AlterEnumStmt *) stmt)->oldVal != NULL))
 		return NULL;
-	/* A dump with --clean does not know in which order to drop. */
-	if (IsBinaryUpgrade || (watch.drops && htable_dump_is_being_restored()))
+	if (IsBinaryUpgrade)
 		return NULL;
 	watch.tag = CreateCommandName(unconstify(Node *, stmt));
 	return memcpy(palloc_object(HtableIndexWatch), &watch, sizeof(watch));
@@ -347,24 +364,27 @@ copy_indexed_tables(void)
 	return tables;
 }
 
-/* A new function matters only as an overload, which may take the calls of an existing one. */
-static List *
-functions_named_like(const CreateFunctionStmt *stmt)
+/* Returns the functions that the statement may replace, or whose calls it may take, and what decides their results. */
+static char *
+code_of_namesakes(const CreateFunctionStmt *stmt, List **functions)
 {
 	char	   *name;
 	Oid			schema = QualifiedNameGetCreationNamespace(stmt->funcname, &name);
 	CatCList   *same = SearchSysCacheList1(PROCNAMEARGSNSP, CStringGetDatum(name));
-	List	   *found = NIL;
+	StringInfo	code = makeStringInfo();
 
 	for (int i = 0; i < same->n_members; i++)
 	{
 		const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(&same->members[i]->tuple);
 
-		if (function->pronamespace == schema && function->provolatile == PROVOLATILE_IMMUTABLE)
-			found = lappend_oid(found, function->oid);
+		if (function->pronamespace != schema || !may_be_folded(function))
+			continue;
+		*functions = lappend_oid(*functions, function->oid);
+		appendStringInfo(code, "%u %d %s\n", function->prolang, function->proisstrict,
+						 code_of_function(&same->members[i]->tuple));
 	}
 	ReleaseSysCacheList(same);
-	return found;
+	return code->data;
 }
 
 void
@@ -375,8 +395,6 @@ htable_index_watch_object(HtableIndexWatch *watch, Oid class, Oid oid)
 	ListCell   *lc;
 
 	append_object(&objects, class, oid);
-	if (objects != NIL && class == ProcedureRelationId)
-		LockDatabaseObject(class, oid, 0, RowExclusiveLock);
 	if (objects != NIL && !watch->has_lists && OidIsValid(htable_extension_schema()))
 		watch->callers = add_callers(add_callers(add_callers(NIL, ProcedureRelationId), OperatorRelationId),
 									 CastRelationId);
@@ -399,25 +417,47 @@ htable_index_watch_object(HtableIndexWatch *watch, Oid class, Oid oid)
 void
 htable_index_watch_new_function(HtableIndexWatch *watch, const CreateFunctionStmt *stmt)
 {
+	List	   *functions = NIL;
 	ListCell   *lc;
 
-	foreach(lc, functions_named_like(stmt))
+	watch->replacement = stmt;
+	watch->replaced_code = MemoryContextStrdup(watch->context, code_of_namesakes(stmt, &functions));
+	foreach(lc, functions)
 		htable_index_watch_object(watch, ProcedureRelationId, lfirst_oid(lc));
 }
 
 /* ---- after the statement ---- */
 
 static void
-refuse_statement(const HtableIndexWatch *watch, const Dependent *dependent, const char *detail, bool can_cascade)
+mark_as_stale(Oid relid, const char *name, const char *reason)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-			 errmsg("cannot %s %s because index \"%s\" of foreign table \"%s\" depends on it",
-					watch->drops ? "drop" : "change", dependent->cause, dependent->name,
-					get_rel_name(dependent->relid)),
-			 detail != NULL ? errdetail_internal("%s", detail) : 0,
-			 errhint(can_cascade ? "Use DROP ... CASCADE to drop the index too." :
-					 "Drop the index first, and create it again afterwards.")));
+	HtableIndexDefinition *index;
+
+	htable_lock_indexed_table(relid, ShareRowExclusiveLock, false);
+	if ((index = htable_index_definition_named(htable_load_index_definitions(relid), name)) == NULL)
+		return;
+	index->is_stale = true;
+	htable_index_store(relid, name, index);
+	ereport(WARNING,
+			(errmsg("index \"%s\" of foreign table \"%s\" is stale", name, get_rel_name(relid)),
+			 errdetail_internal("%s", reason), errhint(HTABLE_STALE_INDEX_HINT)));
+}
+
+#define RECREATE_HINT	"Drop the index first, and create it again afterwards."
+
+/* A dump with --clean does not know that it must drop the table first, so it only leaves the index stale. */
+static bool
+refuse_statement(const HtableIndexWatch *watch, const Dependent *dependent, const char *detail, const char *hint)
+{
+	if (!watch->drops || !htable_dump_is_being_restored())
+		ereport(ERROR,
+				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				 errmsg("cannot %s %s because index \"%s\" of foreign table \"%s\" depends on it",
+						watch->drops ? "drop" : "change", dependent->cause, dependent->name,
+						get_rel_name(dependent->relid)),
+				 detail != NULL ? errdetail_internal("%s", detail) : 0, errhint("%s", hint)));
+	mark_as_stale(dependent->relid, dependent->name, psprintf("It uses %s.", dependent->cause));
+	return false;
 }
 
 static bool
@@ -426,7 +466,7 @@ has_same_meaning(const Dependent *dependent, const HtableIndexDefinition *index)
 	return equal(htable_resolve_index(dependent->relid, index, &(ErrorData *) {NULL}), dependent->before);
 }
 
-/* Changes nothing before it has the lock for that, and starts again then, since the definition may have changed. */
+/* Returns true if it has dropped the index.  It starts again once it has the lock for a change. */
 static bool
 follow_statement(const HtableIndexWatch *watch, const Dependent *dependent, bool is_locked)
 {
@@ -441,16 +481,18 @@ follow_statement(const HtableIndexWatch *watch, const Dependent *dependent, bool
 	if (index == NULL || (dependent->before == NULL && dependent->error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE))
 		return false;
 	if (dependent->before == NULL)
-		refuse_statement(watch, dependent, psprintf("The table's owner gets: %s.", dependent->error->message), false);
+		return refuse_statement(watch, dependent, psprintf("The table's owner gets: %s.", dependent->error->message),
+								"Grant that privilege to the table's owner.");
 	old = *index;
 	if ((has_lost_name = !has_same_meaning(dependent, index)) && !watch->drops)
 		htable_rewrite_index(relid, index, dependent->before);
 	if (has_lost_name && (watch->drops ? !watch->cascades : !has_same_meaning(dependent, index)))
-		refuse_statement(watch, dependent, NULL, watch->drops);
+		return refuse_statement(watch, dependent, NULL,
+								watch->drops ? "Use DROP ... CASCADE to drop the index too." : RECREATE_HINT);
 	if (htable_index_is_computed(index) && !(has_lost_name && watch->drops))
 		obstacle = htable_try_to_fold_index(relid, index);
 	if (obstacle != NULL && !watch->keeps_results)
-		refuse_statement(watch, dependent, obstacle, false);
+		return refuse_statement(watch, dependent, obstacle, RECREATE_HINT);
 	has_new_entries = !htable_indexes_fold_alike(relid, index, &old);
 	if (!has_lost_name && !has_new_entries)
 		return false;
@@ -483,35 +525,25 @@ follow_statement(const HtableIndexWatch *watch, const Dependent *dependent, bool
 }
 
 bool
-htable_index_watch_end(const HtableIndexWatch *watch)
+htable_index_watch_end(HtableIndexWatch *watch)
 {
 	bool		has_dropped = false;
 	ListCell   *lc;
 
+	if (watch->dependents == NIL)
+		return false;
+	CommandCounterIncrement();
+	if (watch->replacement != NULL)
+		watch->keeps_results =
+			strcmp(code_of_namesakes(watch->replacement, &(List *) {NIL}), watch->replaced_code) == 0;
 	foreach(lc, watch->dependents)
-	{
-		CommandCounterIncrement();
 		has_dropped |= follow_statement(watch, lfirst(lc), false);
-	}
 	return has_dropped;
 }
 
 /* ---- indexes of releases that did not follow such DDL ---- */
 
 bool		htable_distrusts_functions = false;
-
-void
-htable_refuse_function_of_other_role(Oid function, Oid role)
-{
-	Oid			owner = GetSysCacheOid1(PROCOID, Anum_pg_proc_proowner, ObjectIdGetDatum(function));
-
-	if (!has_privs_of_role(owner, role))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("function %s belongs to role \"%s\", and may not be the one with which the index was created",
-						format_procedure(function), GetUserNameFromId(owner, false)),
-				 errhint("Drop the index, and create it again.")));
-}
 
 static const char *
 why_index_is_stale(Oid relid, const HtableIndexDefinition *index)
@@ -534,17 +566,11 @@ mark_stale_indexes(Oid relid)
 
 	foreach(lc, lock_and_load_definitions(relid))
 	{
-		HtableIndexDefinition *index = lfirst(lc);
+		const HtableIndexDefinition *index = lfirst(lc);
 		const char *reason = why_index_is_stale(relid, index);
 
-		if (reason == NULL)
-			continue;
-		htable_lock_indexed_table(relid, ShareRowExclusiveLock, false);
-		index->is_stale = true;
-		htable_index_store(relid, index->name, index);
-		ereport(WARNING,
-				(errmsg("index \"%s\" of foreign table \"%s\" is stale", index->name, get_rel_name(relid)),
-				 errdetail_internal("%s", reason), errhint(HTABLE_STALE_INDEX_HINT)));
+		if (reason != NULL)
+			mark_as_stale(relid, index->name, reason);
 	}
 }
 

@@ -144,6 +144,9 @@ extern void htable_index_command_end(const HtableIndexCommand *command, const ch
 /* Rebuilds the indexes whose columns have got other types, after the migration has verified the rows. */
 extern void htable_rebuild_retyped_indexes(const AlterTableStmt *stmt);
 
+/* Raises 42501 unless the function's owner has the role's privileges. */
+extern void htable_refuse_function_of_other_role(Oid function, Oid role);
+
 /* Renames the indexes whose names are taken in the schema into which the statement has moved their table. */
 extern void htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt);
 
@@ -160,10 +163,9 @@ extern void htable_index_watch_object(HtableIndexWatch *watch, Oid class, Oid oi
 extern void htable_index_watch_new_function(HtableIndexWatch *watch, const CreateFunctionStmt *stmt);
 
 /* Adapts the indexes to the finished statement, or raises 2BP01.  Returns true if it has dropped one. */
-extern bool htable_index_watch_end(const HtableIndexWatch *watch);
+extern bool htable_index_watch_end(HtableIndexWatch *watch);
 
-/* Raises 42501 unless the function's owner has the role's privileges.  While the flag is set, each call is checked. */
-extern void htable_refuse_function_of_other_role(Oid function, Oid role);
+/* While this is set, the object access hook passes each call to htable_refuse_function_of_other_role. */
 extern bool htable_distrusts_functions;
 
 #endif							/* HTABLE_INDEXES_H */

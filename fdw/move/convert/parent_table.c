@@ -346,6 +346,13 @@ htable_retype_key_under_parent(AlterTableStmt *stmt)
 	UnlockRelationOid(parent, AccessShareLock);
 	if (AlterTableLookupRelation(stmt, AccessExclusiveLock) != parent || htable_parent_altered_by(stmt) != parent)
 		return;
+	/* Another partition would lose its primary key, and its bounds could mean other rows. */
+	if (list_length(find_inheritance_children(parent, NoLock)) > 1)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+				 errmsg("cannot change the type of a key column of table \"%s\"", get_rel_name(parent)),
+				 errdetail("It has other partitions than its foreign table."),
+				 errhint("Detach them, change each table, and attach them again.")));
 	attnum = atoi(linitial(htable_query(parent, "SELECT partattrs[0] FROM pg_partitioned_table WHERE partrelid = $1")));
 	primary_key = htable_query(parent, primary_key_of_parent);
 	run_as_owner(parent, htable_query(parent, "SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, "

@@ -150,6 +150,9 @@ extern int	htable_use_catalog_path(void);
 /* Calls `visit` for the functions of analyzed expressions or index elements, until it returns true. */
 extern void htable_visit_functions(void *node, bool (*visit) (Oid function, void *context), void *context);
 
+/* Locks a function by the hash value of its OID in PROCOID, which is all that the planner tells of an inlined one. */
+extern void htable_lock_function(uint32 hash, LOCKMODE mode);
+
 /* Raises 55000 if the definition is stale. */
 extern void htable_refuse_stale_index(Oid relid, const HtableIndexDefinition *index);
 #define HTABLE_STALE_INDEX_HINT	"Delete the duplicates that its current definition shows, and run REINDEX; or drop it."

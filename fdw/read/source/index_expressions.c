@@ -232,13 +232,48 @@ htable_visit_functions(void *node, bool (*visit) (Oid function, void *context), 
 	(void) visit_functions(node, &(FunctionVisit) {visit, context});
 }
 
-/* Conflicts with the lock that indexes/index_dependencies.c takes, so that a new body is either read or followed. */
+void
+htable_lock_function(uint32 hash, LOCKMODE mode)
+{
+	LockDatabaseObject(ProcedureRelationId, hash, 1, mode);
+}
+
 static bool
-lock_function(Oid function, void *unused)
+lock_named_function(Oid function, void *unused)
 {
 	if (function >= FirstNormalObjectId)
-		LockDatabaseObject(ProcedureRelationId, function, 0, ShareLock);
+		htable_lock_function(GetSysCacheHashValue1(PROCOID, ObjectIdGetDatum(function)), ShareLock);
 	return false;
+}
+
+/* Folds again until it has locked all inlined functions, so that a new body is either read here, or followed later. */
+static Node *
+fold_under_locks(Node *node)
+{
+	List	   *locked = NIL;
+	Node	   *folded;
+	int			before;
+
+	htable_visit_functions(node, lock_named_function, NULL);
+	do
+	{
+		List	   *relations;
+		List	   *used;
+		ListCell   *lc;
+
+		before = list_length(locked);
+		folded = (Node *) expression_planner_with_deps((Expr *) node, &relations, &used);
+		foreach(lc, used)
+		{
+			const PlanInvalItem *item = lfirst(lc);
+
+			if (item->cacheId != PROCOID)
+				continue;
+			htable_lock_function(item->hashValue, ShareLock);
+			locked = list_append_unique_int(locked, (int) item->hashValue);
+		}
+	} while (list_length(locked) > before);
+	return folded;
 }
 
 /* As for a local index, the owner's text runs as the owner.  Unless it `is_folded`, it names the columns. */
@@ -270,13 +305,9 @@ analyze(InputColumns *inputs, const char *sql, bool is_folded)
 						errmsg("%s has more than built-in immutable functions and plain constants", sql)));
 	/* The bodies of SQL functions were written for the session's syntax. */
 	if (!is_folded)
-	{
 		AtEOXact_GUC(false, level);
-		htable_visit_functions(node, lock_function, NULL);
-	}
-	node = (Node *) expression_planner((Expr *) node);
-	if (!is_folded)
-		node = htable_replace_columns_by_inputs(node, inputs->relid, &inputs->names);
+	node = is_folded ? (Node *) expression_planner((Expr *) node) :
+		htable_replace_columns_by_inputs(fold_under_locks(node), inputs->relid, &inputs->names);
 	AtEOXact_GUC(false, path_level);
 	SetUserIdAndSecContext(caller, security);
 	return node;
@@ -305,7 +336,7 @@ htable_refuse_stale_index(Oid relid, const HtableIndexDefinition *index)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("index \"%s\" of foreign table \"%s\" is stale", index->name, get_rel_name(relid)),
-				 errdetail("An object that it uses was changed, renamed or dropped before the update to 2.0."),
+				 errdetail("An object that it uses was changed or dropped without it, or could not be verified."),
 				 errhint(HTABLE_STALE_INDEX_HINT)));
 }
 

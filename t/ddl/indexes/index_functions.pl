@@ -47,16 +47,21 @@ CREATE INDEX by_trigram ON t USING gin (note gin_trgm_ops);
 INSERT INTO t VALUES (1, 'a', 'a', 'a', 'a', 'a', 'open'), (2, NULL, NULL, NULL, NULL, 'a', 'done')
 SQL
 
+my $as_dump = q{SET LOCAL check_function_bodies = off; SELECT set_config('search_path', '', true);};
 my @followed = (
 	(map { function("lib.$_(text)", $new) } qw(norm deep hidden applied)),
 	function('lib.norm(text)', $old), function('lib.norm(int)', q{''}), function('lib.norm(varchar)', q{''}),
 	function('lib.exempt()', q{LANGUAGE plpgsql AS 'BEGIN RETURN ''a''; END'}),
 	'SAVEPOINT s; ' . function('lib.deep(text)', $new) . '; ROLLBACK TO s',
 	'DO $do$ BEGIN ' . function('lib.deep(text)', $new) . '; END $do$',
-	'SET LOCAL check_function_bodies = off; SET LOCAL search_path = \'\'; ' . function('lib.norm(text)', $new),
+	$as_dump . function('lib.norm(text)', $new),
 	'ALTER ROUTINE lib.norm(text) RENAME TO "New one"; ' . function('lib.norm(text)', q{'x'}),
 	'ALTER ROUTINE lib.norm(text) RENAME TO "New one"; ' . function('lib."New one"(text)', $new),
 	'ALTER FUNCTION lib.hidden RENAME TO shown; ' . function('lib.shown(text)', $new),
+	'ALTER FUNCTION lib.outer_one STABLE; ' . function('lib.deep(text)', $new)
+		. '; ALTER FUNCTION lib.outer_one IMMUTABLE',
+	'ALTER FUNCTION lib.norm(text) STABLE; ' . function('lib.norm(text)', $new),
+	q{ALTER FUNCTION lib.deep SET search_path = ''; } . function('lib.deep(text)', $old) . q{ SET search_path = ''},
 	'ALTER FUNCTION lib.whole SET SCHEMA public', 'ALTER OPERATOR lib.~~~ (NONE, text) SET SCHEMA public',
 	'ALTER FUNCTION lib.norm(text) COST 5', "ALTER FUNCTION lib.deep OWNER TO $author",
 	'ALTER TYPE lib.phase RENAME TO stage; CREATE TYPE lib.phase AS ENUM ()', 'ALTER TYPE lib.phase SET SCHEMA public',
@@ -75,7 +80,7 @@ my @followed = (
 # These would break the local table, or give the index a function that COMMIT cannot run.
 my @refused = ('DROP FUNCTION lib.deep', 'DROP FUNCTION lib.deep CASCADE', 'ALTER FUNCTION lib.deep RENAME TO x',
 	'ALTER SCHEMA lib RENAME TO shelf', function('lib.deep(text)', q{LANGUAGE plpgsql AS 'BEGIN RETURN $1; END'}),
-	function('lib.norm(text, int DEFAULT 0)', '$1'),
+	function('lib.norm(text, int DEFAULT 0)', '$1'), 'ALTER FUNCTION lib.exempt STABLE',
 	q{ALTER FUNCTION lib.deep SET search_path = ''; } . function('lib.middle(text)', 'btrim(lib.deep($1))'));
 
 sub attempt
@@ -139,15 +144,19 @@ subtest 'locks' => sub {
 		for function('norm(text)', $old), function('norm(text)', $new), 'ALTER FUNCTION norm RENAME TO tag',
 		'DROP FUNCTION tag', function('lib.nor(text)', $old), 'DROP FUNCTION lib.nor', 'CREATE EXTENSION hstore';
 	$other->do('ROLLBACK');
-	$db->do(join '; ', function('inner_one(text)', $old), function('late(text)', 'public.inner_one($1)'),
-		q{UPDATE t SET note = 'a' WHERE id = 1});
+	$db->do(join '; ', function('inner_one(text)', $old), q{UPDATE t SET note = 'a' WHERE id = 1});
 	$other->do('BEGIN; ' . function('inner_one(text)', $new));
+	$db->do(function('late(text)', 'public.inner_one($1)'));
 	$db->do('CREATE UNIQUE INDEX by_note ON t (late(note))', { pg_async => DBD::Pg::PG_ASYNC() });
 	wait_for(60, sub { value($other, "SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
 	$other->do('COMMIT');
 	$db->pg_result;
 	is(state_of($db, q{INSERT INTO t (id, note) VALUES (9, ' a')}), '23505', 'a new index waits for a new body');
 };
+
+is(effects("$as_dump DROP FUNCTION lib.norm(text);"
+	. function('lib.norm(text)', $old) . q{; INSERT INTO public.t (id, direct) VALUES (9, 'z')}, 1), '55000',
+	'a dump with --clean may drop a function, but leaves its index stale');
 
 # The library of 1.11 did not follow such DDL, as it does not while the definitions are hidden.
 sub unnoticed

@@ -128,7 +128,9 @@ SQL
 	$db->do("BEGIN; $widen; ROLLBACK");
 	is(state_of($db, 'INSERT INTO post VALUES (5000000000)'), '22003', 'ROLLBACK undoes it');
 	is(state_of($db, "$widen, $_"), '42P16', "... and $_ needs a statement of its own")
-		for 'DROP CONSTRAINT IF EXISTS post_key', 'DROP n';
+		for 'DROP CONSTRAINT IF EXISTS post_key', 'DROP n', 'ALTER id DROP NOT NULL';
+	is(state_of($db, q{CREATE TABLE late_tags PARTITION OF tag FOR VALUES FROM ('x') TO ('z');}
+		. ' ALTER TABLE tag ALTER name TYPE text'), '42P16', 'a parent with another partition is refused');
 	my $identity = q{SELECT oid, reltype FROM pg_class WHERE relname = 'post'};
 	my ($was, $beside) = (outcome($db, $identity), $t->connect);
 	$beside->do('PREPARE whole AS SELECT p::text FROM post p WHERE id = 1; EXECUTE whole;'
