@@ -100,9 +100,8 @@ sub round
 
 sub widen_key
 {
-	$foreign->do(q{SELECT htable_remove_parent('t')});
 	both($_) or die "$_ has failed\n" for 'ALTER TABLE t ALTER id TYPE bigint', 'INSERT INTO t VALUES (2 ^ 40, 1)';
-	return $foreign->do(q{SELECT htable_add_parent('t')});
+	return;
 }
 
 $_->do(q{SET client_min_messages = error; SET timezone = 'UTC'}) for $local, $foreign;
