@@ -1,6 +1,6 @@
 -- Creates the HBase table with 200 000 sales of 100 products.  One shop has half of them.
 \set ON_ERROR_STOP on
-SELECT htable_create_table('hbase', 'scale_out_sale', '["d", ":multirow"]');
+SELECT htable_create_table('hbase', 'scale_out_sale', '["d"]');
 
 INSERT INTO sale
 SELECT CASE WHEN i % 2 = 0 THEN E'L''\u00C9picerie' ELSE 'Shop ' || i % 97 END,
