@@ -18,7 +18,8 @@ CREATE SERVER staging FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage :'staging
 
 -- 1. What the files hold.  Fields may be missing.  A record that does not fit has the reason in "problem".
 CREATE DOMAIN landing.card AS text CONSTRAINT "three letters, dash, four digits" CHECK (VALUE ~ '^[a-z]{3}-[0-9]{4}$');
-CREATE DOMAIN landing.year AS int CONSTRAINT "1900 to 2100" CHECK (VALUE BETWEEN 1900 AND 2100);
+CREATE DOMAIN landing.year AS int
+    CONSTRAINT "1900 to this year" CHECK (VALUE BETWEEN 1900 AND extract(year FROM current_date));
 CREATE TYPE landing.address AS (city text);
 CREATE FOREIGN TABLE landing.member (
     id landing.card, name text, born landing.year, email text, address landing.address, updated timestamptz,

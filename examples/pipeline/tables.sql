@@ -30,8 +30,19 @@ CREATE FOREIGN TABLE library.member (
     born    int OPTIONS (encoding 'binary'),
     email   text,
     CONSTRAINT member_id CHECK (id ~ '^[a-z]{3}-[0-9]{4}$'),
-    CONSTRAINT member_born CHECK (born BETWEEN 1900 AND 2100)
+    CONSTRAINT member_born CHECK (born BETWEEN 1900 AND extract(year FROM current_date))
 ) SERVER library OPTIONS (table_name 'member', family 'cf', row_marker 'cf:_0');
+
+-- A new member needs a name.  A CHECK would promise that of all rows, and a landing record may lack it.
+CREATE FUNCTION library.require_name() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    -- NFKC turns no-break and wide spaces into plain ones.
+    IF normalize(NEW.name, NFKC) ~ '\S' THEN
+        RETURN NEW;
+    END IF;
+    RAISE check_violation USING MESSAGE = 'a member needs a name', CONSTRAINT = 'member_name';
+END $$;
+CREATE TRIGGER member_name BEFORE INSERT ON library.member FOR EACH ROW EXECUTE FUNCTION library.require_name();
 
 -- The same table of HBase: a row for each time at which something of a member was written.
 CREATE FOREIGN TABLE library.member_history (

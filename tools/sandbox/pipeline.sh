@@ -118,6 +118,11 @@ pipeline_lines_are() {
 pipeline_sql() { psql -X -q -v ON_ERROR_STOP=1 "$@"; }
 pipeline_value() { pipeline_sql -At -c "$1"; }
 
+# pipeline_refusal STATEMENT: the constraint that refuses it.  Nothing is committed.
+pipeline_refusal() {
+    { pipeline_sql -v VERBOSITY=verbose -c "BEGIN; $1; ROLLBACK" 2>&1 || true; } | sed -n 's/^CONSTRAINT NAME: *//p'
+}
+
 pipeline_java() {
     # shellcheck disable=SC2086
     timeout --foreground "$PIPELINE_JAVA_LIMIT" java -Xmx512m $JAVA_OPENS -Dlog4j.configuration=htool-log4j.properties \
@@ -163,7 +168,7 @@ pipeline_land() {
 
 pipeline_load() {
     local sum='SELECT count(*), md5(string_agg(h::text, E'\''\n'\'' ORDER BY id, at)) FROM library.member_history h'
-    local once
+    local once name
     eval "$(cluster_show_env)"
     pipeline_sql -c 'DROP EXTENSION IF EXISTS htable_fdw CASCADE' 2>/dev/null   # it may be an older build's
     pipeline_sql -v quorum="$HTABLE_QUORUM" -f "$PIPELINE/tables.sql" >/dev/null
@@ -185,6 +190,14 @@ pipeline_load() {
     once=$(pipeline_value "$sum")
     pipeline_sql -v storage="$(pipeline_hdfs)/landing" -v staging="$(pipeline_hdfs)/hbase" -f "$PIPELINE/load.sql" >/dev/null
     pipeline_is "loading again changes nothing" "$(pipeline_value "$sum")" "$once"
+    for name in NULL "''" "'   '" "U&'\\00A0\\3000'"; do
+        pipeline_is "the table refuses the name $name" \
+            "$(pipeline_refusal "INSERT INTO library.member (id, name) VALUES ('tmp-0001', $name)")" member_name
+    done
+    pipeline_is "the table refuses a birth in the future" \
+        "$(pipeline_refusal "INSERT INTO library.member (id, name, born) VALUES ('tmp-0001', 'Adi', 2099)")" member_born
+    pipeline_is "so does the type of the landing files' years" \
+        "$(pipeline_refusal 'SELECT 2099::landing.year')" '1900 to this year'
 }
 
 pipeline_phoenix() {
