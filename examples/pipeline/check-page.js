@@ -2,13 +2,16 @@
 //
 //   node check-page.js URL CHROMIUM [PICTURE]
 //
-// Expects the example's data, and leaves the member jkt-0002.  Prints a line "ok - ..." or
+// Expects the example's data, and leaves the members jkt-0002 and web-....  Prints a line "ok - ..." or
 // "not ok - ..." for each promise, and with PICTURE writes a screenshot.
+//
+// A late response is one that is held back until the check releases it, so nothing depends on timing.
 'use strict';
 const { chromium } = require('playwright-core');
 
 const [url, executablePath, picture] = process.argv.slice(2);
 let failed = 0;
+let page;
 
 function check(promise, got, wanted) {
   const [left, right] = [got, wanted].map((value) => JSON.stringify(value));
@@ -19,77 +22,324 @@ function check(promise, got, wanted) {
   }
 }
 
-async function main(page) {
-  const complaints = [];
-  page.on('pageerror', (error) => complaints.push(String(error)));
-  page.on('console', (message) => message.type() === 'error' && complaints.push(message.text()));
-  const cards = () => page.locator('#rows button').allTextContents();
-  const status = (text) => page.locator('#status', { hasText: text }).waitFor();
-  const button = (name) => page.getByRole('button', { name, exact: true });
+// ---- looking and typing ----
 
-  await page.goto(url);
-  await status('Page 1');
-  const first = await cards();
-  check('the first members are listed by card', first, Array.from({ length: 12 }, (_, i) => `bdo-${String(i + 1).padStart(4, '0')}`));
-  await button('Next').click();
-  await status('Page 2');
-  check('the next page goes on behind the first', (await cards())[0], 'bdo-0013');
-  await button('Previous').click();
-  await status('Page 1');
-  check('the way back leads to the same page', await cards(), first);
-  check('... and the keyboard can go on again', await page.evaluate(() => document.activeElement.id), 'next');
+const button = (name) => page.getByRole('button', { name, exact: true });
+const field = (label) => page.getByLabel(label, { exact: true });
+const shown = (selector) => page.locator(`${selector}:visible`).allTextContents();
+const cards = () => shown('#rows button');
+const errors = () => shown('[role=alert]');
+const focus = () => page.evaluate(() => document.activeElement.id || document.activeElement.textContent);
+const entries = () => page.locator('#add input').evaluateAll((all) => all.map((input) => input.value).filter(Boolean));
+const refusedFields = () => page.locator('#add input:invalid').evaluateAll((all) => all.map((input) => input.name));
+const fits = () => page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth);
+const idle = () => page.locator('#loading').waitFor({ state: 'hidden' });
 
-  await page.getByLabel('Cards from').fill('jog-0119');
-  await page.getByLabel('to', { exact: true }).fill('sub-0002');
+// Returns the cards of a city from one number to another.
+const run = (city, first, last) =>
+  Array.from({ length: last - first + 1 }, (_, i) => `${city}-${String(first + i).padStart(4, '0')}`);
+
+async function press(name) {
+  await button(name).click();
+  await idle();
+}
+
+async function visit(query = '') {
+  await page.goto(url + query);
+  await idle();
+}
+
+async function startSearch(from, to) {
+  await field('Cards from').fill(from);
+  await field('to').fill(to);
   await page.keyboard.press('Enter');
-  await page.locator('#rows tr').nth(3).waitFor();
-  await page.waitForFunction(() => document.querySelectorAll('#rows tr').length === 4);
+}
+
+async function search(from, to) {
+  await startSearch(from, to);
+  await idle();
+}
+
+async function enter(values) {
+  await press('Add a member');
+  for (const [label, value] of Object.entries(values)) await field(label).fill(value);
+}
+
+// ---- the network ----
+
+// Gives the requests that contain the text to the handler.  Returns a function that ends this.
+async function intercept(text, handler) {
+  const choose = (route) => (route.request().postData().includes(text) ? handler(route) : route.fallback());
+  await page.route('**/graphql', choose);
+  return () => page.unroute('**/graphql', choose);
+}
+
+// Holds back the responses to the action's requests that contain the text.  Returns a function that releases them,
+// waits until the page has dealt with them, and returns their number.
+async function hold(text, action) {
+  const held = [];
+  let released = false;
+  let arrived;
+  const first = new Promise((resolve) => { arrived = resolve; });
+  await intercept(text, (route) => {
+    if (released) return route.fallback();
+    held.push({ route, response: route.fetch() });
+    return arrived();
+  });
+  await action();
+  await Promise.race([first, page.waitForEvent('close')]);      // The second only sets a time limit.
+
+  return async () => {
+    released = true;
+    for (const { route, response } of held) await route.fulfill({ response: await response });
+    await page.evaluate(() => fetch('icon.svg').then((response) => response.text()));
+    await idle();
+    return held.length;
+  };
+}
+
+// ---- the checks ----
+
+async function ordinaryUse() {
+  const complaints = [];
+  page.on('console', (message) => message.type() === 'error' && complaints.push(message.text()));
+
+  await visit();
+  check('the first members are listed by card', await cards(), run('bdo', 1, 12));
+  await press('Next');
+  check('the next page goes on behind the first', await cards(), run('bdo', 13, 24));
+  await press('Previous');
+  check('the way back leads to the same page', await cards(), run('bdo', 1, 12));
+  check('... and the keyboard can go on again', await focus(), 'next');
+
+  await search('jog-0119', 'sub-0002');
   check('a range of cards is found', await cards(), ['jog-0119', 'jog-0120', 'sub-0001', 'sub-0002']);
   check('... and has one page', await button('Next').isDisabled(), true);
 
-  await page.getByLabel('Cards from').fill('bdo-0001');
-  await page.getByLabel('to', { exact: true }).fill('');
-  await page.keyboard.press('Enter');
-  await page.locator('#rows tr').nth(11).waitFor();
+  await search('bdo-0001', '');
   await button('bdo-0002').press('Enter');
-  await page.locator('#member').waitFor();
-  check('the keyboard opens a member, and is there', await page.evaluate(() => document.activeElement.id), 'member-name');
-  check('a history has the newest first', await page.locator('#history li').evaluateAll((all) => all.map((li) => li.lastChild.data)),
+  await idle();
+  check('the keyboard opens a member, and is there', await focus(), 'member-name');
+  check('a history has the newest first',
+    await page.locator('#history li').evaluateAll((all) => all.map((li) => li.lastChild.data)),
     ['City: Malang', 'Name: Kartika Wibowo\nCity: Bandung\nBorn: 1983\nE-mail: bdo-0002@example.org']);
   if (picture) await page.screenshot({ path: picture });
 
-  await button('Add a member').click();
-  await page.getByLabel('Card', { exact: true }).fill('bdo-0001');
-  await page.getByLabel('Name').fill('Désirée Śrī');
-  await page.getByLabel('Year of birth').fill('2001');
-  await button('Add').click();
-  await page.getByRole('alert').waitFor();
-  check('a card that is taken is told in words', await page.getByRole('alert').textContent(), 'Card bdo-0001 belongs to somebody already.');
-  await page.getByLabel('Card', { exact: true }).fill('jkt-0002');
+  await press('bdo-0003');
+  const times = await page.locator('#loans time').evaluateAll((all) => all.map((time) => time.dateTime));
+  check('all loans of a member are shown', times.length, 12);
+  check('... the newest first', times, [...times].sort().reverse());
+
+  await enter({ Card: 'bdo-0001', Name: 'Désirée Śrī', 'Year of birth': '2001' });
+  await press('Add');
+  check('a card that is taken is told in words', await errors(), ['Card bdo-0001 belongs to somebody already.']);
+  check('... and the keyboard is where it was', await focus(), 'Add');
+  await field('Card').fill('jkt-0002');
+  check('an error goes when its field is changed', await errors(), []);
   await page.keyboard.press('Enter');
-  await page.locator('#member').waitFor();
-  check('a new member is shown', await page.locator('#member-facts').textContent(), 'jkt-0002 · born 2001');
-  check('... and the error is gone', await page.getByRole('alert').isVisible(), false);
+  await idle();
+  check('a new member is shown', await shown('#member-facts'), ['jkt-0002 · born 2001']);
+  check('... and the error is gone', await errors(), []);
   check('the browser has nothing to complain of', complaints, []);
 
   await page.context().setOffline(true);
-  await button('Next').click();
-  await page.getByRole('alert').waitFor();
-  check('a server that does not answer is told in words', await page.getByRole('alert').textContent(),
-    'The server does not answer. Please check the connection and try again.');
-  await page.context().setOffline(false);
-
-  await page.setViewportSize({ width: 320, height: 640 });
-  check('a narrow screen needs no scrolling sideways',
-    await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth), true);
+  await press('Next');
+  check('a server that does not answer is told in words', await errors(),
+    ['The server does not answer. Please check the connection and try again.']);
 }
 
-chromium.launch({ executablePath, args: ['--disable-background-networking', '--disable-component-update', '--disable-sync'] })
-  .then(async (browser) => {
-    const page = await browser.newPage({ viewport: { width: 1000, height: 680 }, locale: 'en-GB', timezoneId: 'UTC' });
+async function searching() {
+  await visit();
+  await search(' Jog-0005', 'jog-0009');
+  check('a search ignores case and blanks', await cards(), run('jog', 5, 9));
+  await search('jog', 'jog');
+  check('a search takes the beginning of a card', await cards(), run('jog', 1, 12));
+  await search('jog-011', 'jog');
+  check('... and ends with the last card that begins so', await cards(), run('jog', 110, 120));
+  await search("jog 5' OR", '');
+  check('a search for no card tells the format', await errors(),
+    ['A card number is three small letters, a dash and four digits, such as jkt-0001. Its beginning is enough.']);
+  await search('sub', 'jog');
+  check('a backward range is told', await errors(), ['The range is backward: sub comes after jog.']);
+}
+
+async function badEntries() {
+  await visit();
+  await enter({ Card: 'web-0001', Name: '   ', 'Year of birth': '2001' });
+  check('the form refuses a name of spaces', await refusedFields(), ['name']);
+  await enter({ Name: 'Adi', 'Year of birth': '2099' });
+  check('the form refuses a birth in the future', await refusedFields(), ['born']);
+
+  await page.locator('#add').evaluate((form) => { form.noValidate = true; });
+  await press('Add');
+  check("the table's refusal of that year is told in words", await errors(),
+    ['The year of birth must be between 1900 and this year.']);
+  await enter({ Name: '   ', 'Year of birth': '2001' });
+  await press('Add');
+  check("the table's refusal of that name is told in words", await errors(), ['A member needs a name.']);
+  await search('web-0001', 'web-0001');
+  check('... and the card stays free', await shown('#status'), ['No members there']);
+}
+
+async function doubleClick() {
+  await visit();
+  await enter({ Card: 'web-0002', Name: 'Budi' });
+  const release = await hold('createMember', () => button('Add').dblclick());
+  check('a save shows that it is under way', await shown('#loading'), ['Loading…']);
+  check('a double click on Add saves once', await release(), 1);
+  check('... without an error', [await shown('#notice'), await errors()], [['Card web-0002 is saved.'], []]);
+}
+
+async function lostResponses() {
+  const unknown = ['It is not known whether card web-0003 was saved. It is safe to add the same member again.'];
+  const losses = {
+    'a lost response': (route) => route.fetch().then(() => route.abort()),
+    "a proxy's timeout": (route) => route.fulfill({ status: 504, body: 'Gateway Timeout' }),
+    'error 40003': (route) => route.fulfill({ json: { errors: [{ errcode: '40003' }] } }),
+    'a failed COMMIT': (route) => route.fulfill({ status: 500, json: { errors: [{ message: 'failed' }] } }),
+  };
+  await visit();
+  await enter({ Card: 'web-0003', Name: 'Citra', 'Year of birth': '1990' });
+  for (const [loss, handler] of Object.entries(losses)) {
+    const restore = await intercept('createMember', handler);
+    await press('Add');
+    check(`after ${loss}, a save is told as unknown`, await errors(), unknown);
+    await restore();
+  }
+  await press('Add');
+  check('the retry of a save that had arrived succeeds', [await shown('#notice'), await errors()],
+    [['Card web-0003 is saved.'], []]);
+  await enter({ Card: 'web-0003', Name: 'Citra' });
+  await press('Add');
+  check('... but not with other entries', await errors(), ['Card web-0003 belongs to somebody already.']);
+
+  await enter({ Card: 'web-0004', Name: 'Dewi' });
+  await intercept('memberById', (route) => route.abort());
+  await press('Add');
+  check('a save is told as saved if the read after it fails', [await shown('#notice'), await errors()],
+    [['Card web-0004 is saved.'], ['The page could not be updated. Please reload it.']]);
+}
+
+async function proxyAnswers() {
+  await visit();
+  await enter({ Card: 'web-0005', Name: 'Eka' });
+  const restore = await intercept('', (route) => route.fulfill({ status: 401, json: { message: 'Unauthorized' } }));
+  await press('Add');
+  check("a proxy's refusal is an error", await errors(), ['The server has refused this (HTTP 401).']);
+  check('... and the form keeps its entries', await entries(), ['web-0005', 'Eka']);
+  await restore();
+  await intercept('', (route) => route.fulfill({ json: {} }));
+  await press('Next');
+  check('an answer without data is an error', await errors(),
+    ['The database could not do this just now. Please try again in a moment.']);
+}
+
+async function lateMembers() {
+  await visit();
+  let release = await hold('bdo-0001', () => button('bdo-0001').click());
+  check('a member shows that it is loading', await shown('#loading'), ['Loading…']);
+  await press('bdo-0002');
+  await release();
+  check('a late member does not replace the next one', await shown('#member-name'), ['Kartika Wibowo']);
+
+  release = await hold('bdo-0004', () => button('bdo-0004').click());
+  await press('Add a member');
+  await release();
+  check('a late member does not replace the form', await shown('#side h2'), ['Add a member']);
+
+  await enter({ Card: 'web-0006', Name: 'Farah' });
+  release = await hold('createMember', () => button('Add').click());
+  await button('bdo-0002').click();
+  await page.locator('#member').waitFor();
+  await release();
+  check('a late save is told, and does not replace a member', [await shown('#notice'), await shown('#member-name')],
+    [['Card web-0006 is saved.'], ['Kartika Wibowo']]);
+}
+
+async function lateLists() {
+  await visit();
+  let release = await hold('jog', () => startSearch('jog', ''));
+  check('a list shows that it is loading', await shown('#loading'), ['Loading…']);
+  await button('Next').click();
+  await release();
+  check("Next during a search shows that search's page 2", await cards(), run('jog', 13, 24));
+
+  release = await hold('bdo-01', () => startSearch('bdo-01', ''));
+  await button('Next').click();
+  await search('sub', '');
+  await release();
+  check('a late search does not replace the next one', await cards(), run('sub', 1, 12));
+}
+
+async function closing() {
+  await visit();
+  await press('bdo-0005');
+  await page.keyboard.press('Escape');
+  check('Escape closes a member', await shown('#side h2'), []);
+  check('... and the focus returns to its row', await focus(), 'bdo-0005');
+  await press('bdo-0006');
+  await press('Close');
+  check('Close does the same', [await shown('#side h2'), await focus()], [[], 'bdo-0006']);
+
+  await enter({ Card: 'web-0007', Name: 'Hana' });
+  await press('Cancel');
+  await press('Add a member');
+  check('Cancel forgets the entries', await entries(), []);
+  await page.keyboard.press('Escape');
+  check('Escape closes the form, and returns to its button', [await shown('#side h2'), await focus()], [[], 'new']);
+}
+
+async function reloading() {
+  await visit();
+  await search('jog', 'jog-0020');
+  await press('Next');
+  await press('jog-0014');
+  const member = await shown('#member-facts');
+  await page.reload();
+  await idle();
+  check('a reload keeps the range and its page',
+    [await field('Cards from').inputValue(), await field('to').inputValue(), await cards()],
+    ['jog', 'jog-0020', run('jog', 13, 20)]);
+  check('a reload keeps the member', [await shown('#member-facts'), await shown('.picked button')],
+    [member, ['jog-0014']]);
+
+  const text = `<b>'"&to=x#`;
+  await visit(`?${new URLSearchParams({ member: text })}`);
+  check("the address's text stays text", [await errors(), new URL(page.url()).searchParams.get('to')],
+    [[`There is no card ${text}.`], null]);
+}
+
+async function longText() {
+  const long = 'Llanfairpwllgwyngyll'.repeat(5);
+  await visit('?from=web-0008');
+  await enter({ Card: 'web-0008', Name: `<b>${long}`, City: long, 'E-mail': `${long}@example.org` });
+  await press('Add');
+  check('a new member is listed, with markup as text', await shown('#rows td'), ['web-0008', `<b>${long}`, long, '']);
+  for (const width of [1000, 390, 320]) {
+    await page.setViewportSize({ width, height: 640 });
+    check(`a long name, city and address need no scrolling sideways at ${width} px`, await fits(), true);
+  }
+  await visit();
+  check('a narrow screen needs no scrolling sideways', await fits(), true);
+}
+
+// Each part has a page of its own, so one that breaks off leaves the others to be checked.
+async function main(browser) {
+  const thrown = [];
+  for (const part of [ordinaryUse, searching, badEntries, doubleClick, lostResponses, proxyAnswers, lateMembers,
+    lateLists, closing, reloading, longText]) {
+    page = await browser.newPage({ viewport: { width: 1000, height: 680 }, locale: 'en-GB', timezoneId: 'UTC' });
     page.setDefaultTimeout(20000);
-    await main(page).finally(() => browser.close());
-  })
+    page.on('pageerror', (error) => thrown.push(String(error)));
+    await part().catch((error) => check(`${part.name} runs to its end`, error.stack, ''));
+    await page.close();
+  }
+  check('the script never throws', thrown, []);
+}
+
+const args = ['--disable-background-networking', '--disable-component-update', '--disable-sync'];
+chromium.launch({ executablePath, args })
+  .then((browser) => main(browser).finally(() => browser.close()))
   .catch((error) => {
     failed += 1;
     console.log(`not ok - page: ${String(error.message).split('\n')[0]}`);

@@ -1,74 +1,78 @@
 // app.js - lists members, pages, searches by card number, shows a history, adds a member.
-const PAGE = 12;
+import { CARD_FORMAT, Failure, addMember, readMember, readPage } from './api.js';
+
 const $ = (id) => document.getElementById(id);
 
-// ---- the gateway ----
+// ---- messages and waiting ----
 
-class Failure extends Error {}
-
-// What PostgreSQL's error means to who reads this page.
-function inWords({ errcode = '', constraint }, variables) {
-  if (errcode === '23505') return `Card ${variables.member.id} belongs to somebody already.`;
-  if (constraint === 'member_id') return 'A card number is three small letters, a dash and four digits, such as jkt-0001.';
-  if (constraint === 'member_born') return 'The year of birth must be between 1900 and 2100.';
-  if (errcode === '40003') return 'The connection broke while this was saved. Please look whether the member is there.';
-  return 'The database could not do this just now. Please try again in a moment.';
+function tell(id, text) {
+  $(id).textContent = text;
+  $(id).hidden = false;
 }
 
-async function ask(query, variables) {
-  let answer;
-  try {
-    const response = await fetch('/graphql', {
-      method: 'POST',
-      headers: { 'Content-Type': 'application/json' },
-      body: JSON.stringify({ query, variables }),
-    });
-    answer = await response.json();
-  } catch {
-    throw new Failure('The server does not answer. Please check the connection and try again.');
-  }
-  if (answer.errors) throw new Failure(inWords(answer.errors[0], variables));
-  return answer.data;
+function clearMessages() {
+  $('error').hidden = true;
+  $('notice').hidden = true;
 }
 
 // Runs what a click wants; a failure is told in words, and leaves the page as it was.
 async function attempt(action) {
-  $('error').hidden = true;
+  clearMessages();
   try {
     await action();
   } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    $('error').textContent = error.message;
-    $('error').hidden = false;
+    if (error instanceof Failure) tell('error', error.message);
+    else if (error.name !== 'AbortError') throw error;
   }
+}
+
+document.addEventListener('input', clearMessages);
+
+// The last click wins: it aborts what its part of the page, the list or the side, was waiting for.
+const claims = new Map();
+const isBusy = (part) => $(part).ariaBusy === 'true';
+
+function claim(part) {
+  claims.get(part)?.abort();
+  claims.set(part, new AbortController());
+  $(part).ariaBusy = 'false';
+  return claims.get(part).signal;
+}
+
+async function load(part, read) {
+  const signal = claim(part);
+  $(part).ariaBusy = 'true';
+  try {
+    return await read(signal);
+  } finally {
+    if (!signal.aborted) $(part).ariaBusy = 'false';
+  }
+}
+
+// ---- what is shown ----
+
+// A page begins behind the last row of the one before: `starts` has where each began, so the
+// way back needs no question, and no page costs more than its rows.
+const FIRST_PAGE = [null];
+const address = new URLSearchParams(location.search);
+let range = { from: address.get('from') ?? '', to: address.get('to') ?? '' };
+let starts = history.state?.starts ?? FIRST_PAGE;
+let picked = address.get('member');
+let end;
+
+// The address has the range and the member, for a reload or a link.  A reload also keeps the page.
+function remember() {
+  const url = new URL(location.pathname, location.origin);
+  for (const [name, value] of Object.entries({ ...range, member: picked })) {
+    if (value) url.searchParams.set(name, value);
+  }
+  history.replaceState({ starts }, '', url);
 }
 
 // ---- the list ----
 
-// A page begins behind the last row of the one before: `starts` has where each began, so the
-// way back needs no question, and no page costs more than its rows.
-let filter, starts = [undefined], ends, picked, lists = 0;
-
-const LIST = `query ($first: Int!, $after: Cursor, $filter: MemberFilter) {
-  allMembers(first: $first, after: $after, filter: $filter, orderBy: PRIMARY_KEY_ASC) {
-    nodes { id name city born }
-    pageInfo { hasNextPage endCursor }
-  }
-}`;
-
-async function list(wanted, begins) {
-  const mine = ++lists;
-  const { allMembers: page } = await ask(LIST, { first: PAGE, after: begins.at(-1), filter: wanted });
-  if (mine !== lists) return;                 // something else was asked for meanwhile
-  [filter, starts, ends] = [wanted, begins, page.pageInfo.endCursor];
-  $('rows').replaceChildren(...page.nodes.map(row));
-  const focused = document.activeElement;
-  $('previous').disabled = starts.length === 1;
-  $('next').disabled = !page.pageInfo.hasNextPage;
-  // Who came to the end with the keyboard goes on with the way back.
-  if (focused.disabled) $(focused.id === 'next' ? 'previous' : 'next').focus();
-  $('status').textContent = page.nodes.length === 0 ? 'No members there' : `Page ${starts.length}`;
-}
+const CARD_BEGINNING = /^([a-z]{0,3}|[a-z]{3}-[0-9]{0,4})$/;
+let listing;
 
 function row(member) {
   const tr = document.createElement('tr');
@@ -76,34 +80,86 @@ function row(member) {
   open.type = 'button';
   open.textContent = member.id;
   open.addEventListener('click', () => attempt(() => show(member.id)));
-  for (const value of [open, member.name ?? '', member.city ?? '', member.born ?? '']) tr.insertCell().append(value);
+  for (const value of [open, member.name, member.city, member.born]) tr.insertCell().append(value ?? '');
   tr.cells[3].className = 'number';
   tr.dataset.id = member.id;
   tr.classList.toggle('picked', member.id === picked);
   return tr;
 }
 
+async function list(wanted, begins) {
+  const page = await load('list', (signal) => readPage(wanted, begins.at(-1), signal));
+  range = wanted;
+  starts = begins;
+  end = page.pageInfo.endCursor;
+  remember();
+
+  $('rows').replaceChildren(...page.nodes.map(row));
+  $('status').textContent = page.nodes.length === 0 ? 'No members there' : `Page ${starts.length}`;
+  const focused = document.activeElement;
+  $('previous').disabled = starts.length === 1;
+  $('next').disabled = !page.pageInfo.hasNextPage;
+  // Who came to the end with the keyboard goes on with the way back.
+  if (focused.disabled) $(focused.id === 'next' ? 'previous' : 'next').focus();
+}
+
+function go(wanted, begins) {
+  listing = list(wanted, begins);
+  return listing;
+}
+
+async function search(begins) {
+  const [from, to] = ['from', 'to'].map((name) => $('search').elements[name].value.trim().toLowerCase());
+  if (!CARD_BEGINNING.test(from) || !CARD_BEGINNING.test(to)) {
+    throw new Failure(`${CARD_FORMAT} Its beginning is enough.`);
+  }
+  if (from.slice(0, to.length) > to) throw new Failure(`The range is backward: ${from} comes after ${to}.`);
+  await go({ from, to }, begins);
+}
+
+// Turns the page of the list that was asked for last, also if that has not arrived yet.
+async function turn({ target: button }) {
+  if (isBusy('list')) await listing;
+  if (button.disabled) return;
+  await go(range, button.id === 'next' ? [...starts, end] : starts.slice(0, -1));
+}
+
 $('search').addEventListener('submit', (event) => {
   event.preventDefault();
-  const { from, to } = Object.fromEntries(new FormData(event.target));
-  const id = {};
-  if (from.trim()) id.greaterThanOrEqualTo = from.trim();
-  if (to.trim()) id.lessThanOrEqualTo = to.trim();
-  attempt(() => list(Object.keys(id).length ? { id } : undefined, [undefined]));
+  attempt(() => search(FIRST_PAGE));
 });
-$('next').addEventListener('click', () => attempt(() => list(filter, [...starts, ends])));
-$('previous').addEventListener('click', () => attempt(() => list(filter, starts.slice(0, -1))));
+$('next').addEventListener('click', (event) => attempt(() => turn(event)));
+$('previous').addEventListener('click', (event) => attempt(() => turn(event)));
+
+// ---- the side ----
+
+// Shows one of the side's parts, and marks the row of the member in it.
+function side(shown, card = null) {
+  claim('side');
+  for (const part of ['hint', 'member', 'add']) $(part).hidden = part !== shown;
+  for (const tr of $('rows').rows) tr.classList.toggle('picked', tr.dataset.id === card);
+  picked = card;
+  remember();
+}
+
+function closeSide() {
+  const opener = $('rows').querySelector('.picked button') ?? $('new');
+  if (!$('add').hidden) $('add').reset();
+  clearMessages();
+  side('hint');
+  opener.focus();
+}
+
+$('close').addEventListener('click', closeSide);
+$('cancel').addEventListener('click', closeSide);
+document.addEventListener('keydown', (event) => {
+  const isOpen = $('hint').hidden || isBusy('side');
+  if (event.key === 'Escape' && !event.isComposing && isOpen) closeSide();
+});
 
 // ---- one member ----
 
-const MEMBER = `query ($id: String!) {
-  memberById(id: $id) {
-    id name city born email
-    history(orderBy: AT_DESC) { nodes { at name city born email } }
-    loans(last: 5) { nodes { at title author } }
-  }
-}`;
-const NAMES = { name: 'Name', city: 'City', born: 'Born', email: 'E-mail' };
+const LABELS = { name: 'Name', city: 'City', born: 'Born', email: 'E-mail' };
 const clock = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 
 function entry(at, text) {
@@ -115,52 +171,79 @@ function entry(at, text) {
   return li;
 }
 
-// Shows one of the side's parts.
-function side(id) {
-  for (const part of ['hint', 'member', 'add']) $(part).hidden = part !== id;
+function historyEntry(state) {
+  const written = Object.keys(LABELS).filter((field) => state[field] !== null);
+  return entry(state.at, written.map((field) => `${LABELS[field]}: ${state[field]}`).join('\n'));
+}
+
+function loanEntry({ at, title, author }) {
+  return entry(at, author ? `${title}, ${author}` : title);
 }
 
 async function show(id) {
-  const { memberById: member } = await ask(MEMBER, { id });
-  if (!member) throw new Failure(`Card ${id} is not there any more.`);
-  picked = id;
-  for (const tr of $('rows').rows) tr.classList.toggle('picked', tr.dataset.id === id);
+  const member = await load('side', (signal) => readMember(id, signal));
+  if (!member) throw new Failure(`There is no card ${id}.`);
+  const facts = [id, member.city, member.born && `born ${member.born}`];
   $('member-name').textContent = member.name ?? id;
-  $('member-facts').textContent = [id, member.city, member.born && `born ${member.born}`].filter(Boolean).join(' · ');
-  $('history').replaceChildren(...member.history.nodes.map((state) => entry(state.at,
-    Object.keys(NAMES).filter((field) => state[field] !== null).map((field) => `${NAMES[field]}: ${state[field]}`).join('\n'))));
-  $('loans').replaceChildren(...member.loans.nodes.reverse().map((loan) => entry(loan.at,
-    loan.author ? `${loan.title}, ${loan.author}` : loan.title)));
+  $('member-facts').textContent = facts.filter(Boolean).join(' · ');
+  $('history').replaceChildren(...member.history.nodes.map(historyEntry));
+  $('loans').replaceChildren(...member.loans.nodes.map(loanEntry));
   if (member.loans.nodes.length === 0) $('loans').append('Nothing yet');
-  side('member');
+  side('member', id);
   $('member-name').focus();
 }
 
 // ---- a new member ----
 
-const ADD = `mutation ($member: MemberInput!) { createMember(input: { member: $member }) { member { id } } }`;
+function enteredMember() {
+  const member = {};
+  for (const [name, value] of new FormData($('add'))) member[name] = value.trim() || null;
+  if (member.born) member.born = Number(member.born);
+  return member;
+}
+
+// The form takes no second click, and no changes, until the outcome is there.
+async function save(member) {
+  const focused = document.activeElement;
+  $('fields').disabled = true;
+  try {
+    await addMember(member);
+  } finally {
+    $('fields').disabled = false;
+    if (document.activeElement === document.body) focused.focus();
+  }
+}
+
+async function add() {
+  const member = enteredMember();
+  const otherClick = claim('side');
+  await save(member);
+  $('add').reset();
+  tell('notice', `Card ${member.id} is saved.`);
+  try {
+    const updates = [];
+    if (!otherClick.aborted) updates.push(show(member.id));
+    if (!isBusy('list')) updates.push(go(range, starts));
+    await Promise.all(updates);
+  } catch (error) {
+    throw error instanceof Failure ? new Failure('The page could not be updated. Please reload it.') : error;
+  }
+}
 
 $('new').addEventListener('click', () => {
+  clearMessages();
   side('add');
+  $('add').elements.born.max = new Date().getFullYear();
   $('add').elements.id.focus();
-});
-$('cancel').addEventListener('click', () => {
-  $('error').hidden = true;
-  side(picked ? 'member' : 'hint');
-  $('new').focus();
 });
 $('add').addEventListener('submit', (event) => {
   event.preventDefault();
-  const member = {};
-  for (const [name, value] of new FormData(event.target)) {
-    if (value.trim()) member[name] = name === 'born' ? Number(value) : value.trim();
-  }
-  attempt(async () => {
-    await ask(ADD, { member });
-    event.target.reset();
-    await show(member.id);
-    await list(filter, starts);
-  });
+  attempt(add);
 });
 
-attempt(() => list(undefined, [undefined]));
+// ---- the start ----
+
+$('search').elements.from.value = range.from;
+$('search').elements.to.value = range.to;
+attempt(() => search(starts));
+if (picked) attempt(() => show(picked));

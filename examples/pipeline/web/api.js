@@ -1,0 +1,90 @@
+// api.js - what the page asks of the gateway, and its failures in words.
+
+// Its message is for the page's reader.  `code` is the SQLSTATE, if PostgreSQL has given one.
+export class Failure extends Error {
+  constructor(message, code) {
+    super(message);
+    this.code = code;
+  }
+}
+
+export const CARD_FORMAT = 'A card number is three small letters, a dash and four digits, such as jkt-0001.';
+
+const CONSTRAINTS = new Map([
+  ['member_id', CARD_FORMAT],
+  ['member_name', 'A member needs a name.'],
+  ['member_born', 'The year of birth must be between 1900 and this year.'],
+]);
+const TAKEN = '23505';
+const OUTCOME_UNKNOWN = /^(40003|57P0.)$/;    // HBase's response was lost, or PostgreSQL ended the session
+
+// `member` is the one that the request was to save, if any.
+function inWords(status, { errcode, constraint }, member) {
+  if (errcode === TAKEN) return `Card ${member.id} belongs to somebody already.`;
+  if (CONSTRAINTS.has(constraint)) return CONSTRAINTS.get(constraint);
+  if (status >= 400 && status < 500) return `The server has refused this (HTTP ${status}).`;
+  if (member && (!errcode || OUTCOME_UNKNOWN.test(errcode))) {
+    return `It is not known whether card ${member.id} was saved. It is safe to add the same member again.`;
+  }
+  if (!status) return 'The server does not answer. Please check the connection and try again.';
+  return 'The database could not do this just now. Please try again in a moment.';
+}
+
+async function ask(query, variables, signal) {
+  const response = await fetch('/graphql', {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json' },
+    body: JSON.stringify({ query, variables }),
+    signal,
+  }).catch(() => null);
+  const answer = await response?.json().catch(() => null);
+  signal?.throwIfAborted();
+
+  // A proxy may answer in the gateway's place, with anything.
+  if (response?.ok && answer?.data && !answer.errors) return answer.data;
+  const error = answer?.errors?.[0] ?? {};
+  throw new Failure(inWords(response?.status, error, variables.member), error.errcode);
+}
+
+const LIST = `query ($after: Cursor, $filter: MemberFilter) {
+  allMembers(first: 12, after: $after, filter: $filter, orderBy: PRIMARY_KEY_ASC) {
+    nodes { id name city born }
+    pageInfo { hasNextPage endCursor }
+  }
+}`;
+
+// `from` and `to` are beginnings of cards, and may be empty.  The range ends with the last card that begins with `to`.
+export async function readPage({ from, to }, after, signal) {
+  const id = {};
+  if (from) id.greaterThanOrEqualTo = from;
+  if (to) id.lessThanOrEqualTo = to + 'zzz-9999'.slice(to.length);
+  const filter = from || to ? { id } : undefined;
+  return (await ask(LIST, { after, filter }, signal)).allMembers;
+}
+
+const MEMBER = `query ($id: String!) {
+  memberById(id: $id) {
+    id name city born email
+    history(orderBy: AT_DESC) { nodes { at name city born email } }
+    loans(orderBy: AT_DESC) { nodes { at title author } }
+  }
+}`;
+
+export async function readMember(id, signal) {
+  return (await ask(MEMBER, { id }, signal)).memberById;
+}
+
+const ADD = `mutation ($member: MemberInput!) {
+  createMember(input: { member: $member }) { member { id } }
+}`;
+
+// Succeeds if the same member is there already: after a lost response, the user or the browser sends it again.
+export async function addMember(member) {
+  try {
+    await ask(ADD, { member });
+  } catch (failure) {
+    if (failure.code !== TAKEN) throw failure;
+    const stored = await readMember(member.id);
+    if (Object.keys(member).some((field) => stored?.[field] !== member[field])) throw failure;
+  }
+}
