@@ -4,9 +4,6 @@ CREATE ROLE clerk;
 GRANT SELECT ON person TO clerk;
 DROP USER MAPPING FOR PUBLIC SERVER hbase;
 
--- before: SET umur = 59
-ALTER SERVER hbase OPTIONS (ADD updatable 'false');
-
 -- before: COMMIT;   --
 -- Mode "through" ignores row locks, as another program does.
 \set other 'SET htable_fdw.write_mode = through; UPDATE person SET umur = 70 WHERE id = ''p000021'''
