@@ -9,7 +9,7 @@
 #
 # A fixture's "\i :demo" declares the tables that `./sandbox demo` leaves.
 #
-# Three more sessions follow several pages in a reader's order.
+# Two more sessions follow several pages in a reader's order, and one repeats the query of the upgrade page.
 use strict;
 use warnings;
 
@@ -42,15 +42,15 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
-my %EXPECTS = (commits => ['counter'], encodings => ['sale_event'], history => ['event_log'],
-	indexes => ['by_customer'], import => [qw(shop trip)], pushdown => ['sale'],
+my %EXPECTS = (README => [qw(device reading)], commits => ['counter'], encodings => ['sale_event'],
+	history => ['event_log'], indexes => ['by_customer'], import => [qw(shop trip)], pushdown => ['sale'],
 	tables => [qw(visitor reading point trace click)], transactions => ['stock'], writes => ['person']);
-my %CREATES = (README => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
+my %CREATES = (install => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
 	'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
 	moves => ['event_2026_12'], moving => [qw(orders purchase shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
-	'wide-rows' => ['profile'],
+	'wide-rows' => ['profile'], upgrade => [qw(bill bill_shared)],
 	transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
@@ -220,7 +220,7 @@ sub check_page
 # Returns a page's blocks without its fixtures.
 sub blocks_as_written { return map { +{ %$_, sql => adapt('', $_->{sql}) } } blocks_of($_[0]) }
 
-# The same, for the README's table.
+# The same, for the table that the guide to an existing cluster imports.
 sub as_read { return map { +{ %$_, sql => $_->{sql} =~ s/\bperson/people/gr } } blocks_as_written($_[0]) }
 
 sub check_session
@@ -253,6 +253,23 @@ sub check_session
 	return;
 }
 
+# After the steps, the upgrade page's query lists only what the reader may leave as it is.
+sub check_upgrade_steps
+{
+	my @steps = steps_of('upgrade', blocks_of('docs/operate/upgrade.md'));
+	my ($query) = map { $_->{sql} =~ s/;\s*\z//r } grep { defined $_->{shown} } @steps;
+	my $lists = sub {
+		my ($expected) = @_;
+		return { place => "the upgrade query for \"$expected\"", sql => "SELECT coalesce(string_agg(step || ' ' || object,"
+			. " ', '), '') = '$expected' AS holds FROM ($query) AS listed" };
+	};
+	return check_session('the upgrade, with its query repeated', 'upgrade', @steps,
+		$lists->('3 server hbase, 4 table bill, 10 table arrived, 11 table person'),
+		{ place => 'the remaining steps', sql => q{ALTER SERVER hbase OPTIONS (ADD write_mode 'through',
+			ADD past_reads 'warn'); ALTER FOREIGN TABLE bill OPTIONS (ADD mvcc 'off'); DROP FOREIGN TABLE arrived} },
+		$lists->(''));
+}
+
 my @pages = ('README.md');
 find(sub { push @pages, $File::Find::name =~ s{^\Q$root/}{}r if /\.md$/ }, "$root/docs");
 
@@ -260,8 +277,8 @@ make_files();
 load_people();
 $t->htool("drop-snapshot\tmonday", "create\tmanual_rows\td;cf");
 load_phoenix_tables();
-check_session('the container images', 'README', grep { $_->{sql} !~ /people/ } as_read('README.md'));
-check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md docs/guide/existing.md)),
+check_session("a reader's order", 'README', steps_of('README', blocks_of('README.md')),
+	as_read('docs/guide/existing.md'),
 	{ place => 'a first write', sql => q{INSERT INTO people (id, nama) VALUES ('q1', 'Ana');
 		BEGIN; DELETE FROM people WHERE id = 'q1'; ROLLBACK} },
 	as_read('docs/guide/leaving.md'),
@@ -270,9 +287,10 @@ check_session("a reader's order", 'README', map({ as_read($_) } qw(README.md doc
 load_people();
 $t->htool(map { "drop\t$_" } @{ $CREATES{moving} });
 # The guide tells a reader who is connected to begin at the CALL.
-check_session('the README, then the guide to moving', 'README', blocks_as_written('README.md'),
+check_session('the README, then the guide to moving', 'README', steps_of('README', blocks_of('README.md')),
 	map { +{ %$_, sql => $_->{sql} =~ s/\A-- shared_preload.*?^(?=CALL)//msr } }
 		steps_of('moving', blocks_of('docs/guide/moving.md')));
+check_upgrade_steps();
 check_page($_) for sort @pages;
 
 end_backups();

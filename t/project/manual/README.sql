@@ -1,10 +1,13 @@
--- before: DROP FOREIGN TABLE book
-CREATE ROLE librarian;
-GRANT ALL ON book TO librarian;
-\c
-SET ROLE librarian;
-INSERT INTO book VALUES ('b1') ON CONFLICT (id) DO UPDATE SET year = book.year + 1 RETURNING year = 1816 AS holds;
-RESET ROLE;
+-- before: IMPORT FOREIGN SCHEMA
+CREATE FOREIGN TABLE writer (id text, site text, floor int OPTIONS (encoding 'binary'))
+  SERVER hbase OPTIONS (table_name 'device', family 'd', key 'id');
+INSERT INTO writer VALUES ('pump7', 'Bergen', 2), ('pump8', 'Porto', 3), ('pump9', 'Graz', 1);
+DROP FOREIGN TABLE writer;
 
 -- at the end
-SELECT count(*) = 4000 AS holds FROM people;
+-- The declaration reads the bytes that the text describes.
+CREATE FOREIGN TABLE writer (id bytea, value bytea) SERVER hbase OPTIONS (table_name 'reading', family 'd', key 'id');
+INSERT INTO writer VALUES ('pump7#'::bytea || int8send(1767225600000), float8send(1.5));
+DROP FOREIGN TABLE writer;
+SELECT at = '2026-01-01 00:00Z' AND value = 1.5 AS holds FROM reading
+ WHERE device = 'pump7' AND at >= '2026-01-01' AND written > now() - interval '1 hour';
