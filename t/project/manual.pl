@@ -47,7 +47,7 @@ my %EXPECTS = (README => [qw(device reading)], commits => ['counter'], encodings
 	tables => [qw(visitor reading point trace click)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (install => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
 	'foreign-keys' => [qw(invoice item)],
-	loading => ['reading'], migrations => ['payment'], queries => ['job'], troubleshooting => ['note'],
+	loading => ['reading'], migrations => ['payment'], queries => ['job'],
 	moves => ['event_2026_12'], moving => [qw(orders purchase shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
 	'wide-rows' => ['profile'], upgrade => [qw(bill bill_shared)],

@@ -1,8 +1,5 @@
 \i :demo
 ALTER SERVER hbase OPTIONS (ADD znode_parent '/wrong');
-CREATE ROLE clerk;
-GRANT SELECT ON person TO clerk;
-DROP USER MAPPING FOR PUBLIC SERVER hbase;
 
 -- before: COMMIT;   --
 -- Mode "through" ignores row locks, as another program does.
@@ -11,5 +8,3 @@ DROP USER MAPPING FOR PUBLIC SERVER hbase;
 
 -- at the end
 SELECT umur = 71 AS holds FROM person WHERE id = 'p000021';
-DROP OWNED BY clerk;
-DROP ROLE clerk;
