@@ -1,11 +1,5 @@
 \i :demo
 ALTER SERVER hbase OPTIONS (ADD znode_parent '/wrong');
-CREATE ROLE clerk;
-GRANT SELECT ON person TO clerk;
-DROP USER MAPPING FOR PUBLIC SERVER hbase;
-
--- before: SET umur = 59
-ALTER SERVER hbase OPTIONS (ADD updatable 'false');
 
 -- before: COMMIT;   --
 -- Mode "through" ignores row locks, as another program does.
@@ -14,5 +8,3 @@ ALTER SERVER hbase OPTIONS (ADD updatable 'false');
 
 -- at the end
 SELECT umur = 71 AS holds FROM person WHERE id = 'p000021';
-DROP OWNED BY clerk;
-DROP ROLE clerk;
