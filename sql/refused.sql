@@ -1,6 +1,6 @@
 --
 -- What PostgreSQL itself refuses for foreign tables, with the words that
--- docs/limits.md has, and that the ways out which it names work.
+-- docs/operate/troubleshooting.md has, and that the ways out which it names work.
 --
 \getenv quorum HTABLE_QUORUM
 \getenv srcdir PG_ABS_SRCDIR

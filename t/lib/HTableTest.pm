@@ -46,7 +46,8 @@ our $SERVER = 'hbase';
 # A drop fails while the master still changes the table, as it may for a statement that was canceled.
 use constant { DROP_ATTEMPTS => 3, DROP_PAUSE_S => 2 };
 
-my @SCRIPTS = map { m{(\w+)[.]p[ly]\z} } File::Glob::bsd_glob(File::Basename::dirname(__FILE__) . '/../*/*.p[ly]');
+my @SCRIPTS = map { m{(\w+)[.]p[ly]\z} }
+	File::Glob::bsd_glob(File::Basename::dirname(__FILE__) . '/../{*,*/*}/*.p[ly]');
 
 # Weak references to the objects that have begun.
 my @all;

@@ -260,7 +260,8 @@ sub check_upgrade_steps
 	my ($query) = map { $_->{sql} =~ s/;\s*\z//r } grep { defined $_->{shown} } @steps;
 	my $lists = sub {
 		my ($expected) = @_;
-		return { place => "the upgrade query for \"$expected\"", sql => "SELECT coalesce(string_agg(step || ' ' || object,"
+		return { place => "the upgrade query for \"$expected\"",
+			sql => "SELECT coalesce(string_agg(step || ' ' || object,"
 			. " ', '), '') = '$expected' AS holds FROM ($query) AS listed" };
 	};
 	return check_session('the upgrade, with its query repeated', 'upgrade', @steps,

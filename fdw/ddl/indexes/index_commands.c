@@ -18,6 +18,7 @@
 #include "commands/event_trigger.h"
 #include "commands/tablecmds.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_utilcmd.h"
 #include "storage/lmgr.h"
@@ -275,6 +276,15 @@ refuse_untrusted_function(Oid function, void *role)
 	return false;
 }
 
+static bool
+refuse_untrusted_functions(Node *node, void *role)
+{
+	if (node != NULL && IsA(node, IndexElem))
+		return refuse_untrusted_functions(((IndexElem *) node)->expr, role);
+	return node != NULL && (check_functions_in_node(node, refuse_untrusted_function, role) ||
+							expression_tree_walker(node, refuse_untrusted_functions, role));
+}
+
 /* The names of a stale index were free for a while, so they must not lead to the code of a less privileged role. */
 static void
 accept_current_names(Oid relid, HtableIndexDefinition *index)
@@ -289,7 +299,7 @@ accept_current_names(Oid relid, HtableIndexDefinition *index)
 		error->cursorpos = 0;
 		ReThrowError(error);
 	}
-	htable_visit_functions(list_make2(stmt->indexParams, stmt->whereClause), refuse_untrusted_function, &owner);
+	(void) refuse_untrusted_functions((Node *) list_make2(stmt->indexParams, stmt->whereClause), &owner);
 	index->is_stale = false;
 	if (htable_index_is_computed(index))
 		htable_fold_index(relid, index);

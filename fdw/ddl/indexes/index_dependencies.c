@@ -45,6 +45,8 @@ typedef struct Caller
 {
 	Oid			class;
 	Oid			oid;
+	Oid			function;		/* The object itself, or the function that implements it. */
+	const char *word;			/* A text that names it has this. */
 	const char *source;			/* Has the names or the OIDs of the others. */
 } Caller;
 
@@ -142,13 +144,6 @@ name_object(Oid class, Oid oid)
 	return object;
 }
 
-/* PostgreSQL inlines a function in SQL whatever its volatility, and evaluates an immutable one for constants. */
-static bool
-may_be_folded(const FormData_pg_proc *function)
-{
-	return function->prolang == SQLlanguageId || function->provolatile == PROVOLATILE_IMMUTABLE;
-}
-
 static char *
 code_of_function(HeapTuple tuple)
 {
@@ -166,31 +161,42 @@ code_of_function(HeapTuple tuple)
 	return code;
 }
 
-/* Returns NULL for a function that cannot call others when an index is folded. */
+/* Returns the text that has the names or the OIDs of what an object calls. */
 static char *
-source_of_function(HeapTuple tuple)
+source_of(const Caller *caller)
 {
-	const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(tuple);
+	HeapTuple	tuple;
 	const char *code;
 
-	if (!may_be_folded(function) || function->prolang == ClanguageId || function->prolang == INTERNALlanguageId)
-		return NULL;
+	if (caller->class != ProcedureRelationId)
+		return psprintf("%u", caller->function);
+	if ((tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(caller->oid))) == NULL)
+		return "";
 	code = without_quotes(code_of_function(tuple));
 	return psprintf("%s %s%s", code, asc_tolower(code, strlen(code)),
 					heap_attisnull(tuple, Anum_pg_proc_proconfig, NULL) ? "" : " search_path");
 }
 
-/* Only a function in SQL can be inlined. */
-static char *
-source_of_cast(const FormData_pg_cast *cast)
+/* Returns no word for a cast that cannot be inlined, since most definitions have the word of casts. */
+static Caller
+describe_caller(Oid class, HeapTuple tuple)
 {
-	return OidIsValid(cast->castfunc) &&
-		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(cast->castfunc)) == SQLlanguageId ?
-		psprintf("%u", cast->castfunc) : NULL;
+	const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(tuple);
+	const FormData_pg_operator *operator = (Form_pg_operator) GETSTRUCT(tuple);
+	const FormData_pg_cast *cast = (Form_pg_cast) GETSTRUCT(tuple);
+
+	if (class == ProcedureRelationId)
+		return (Caller) {class, function->oid, function->oid, without_quotes(NameStr(function->proname))};
+	if (class == OperatorRelationId)
+		return (Caller) {class, operator->oid, operator->oprcode, pstrdup(NameStr(operator->oprname))};
+	return (Caller) {
+		class, cast->oid, cast->castfunc,
+		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(cast->castfunc)) == SQLlanguageId ? "::" : NULL
+	};
 }
 
 static List *
-add_callers(List *callers, Oid class)
+add_objects_of_users(List *callers, Oid class)
 {
 	Relation	catalog = table_open(class, AccessShareLock);
 	ScanKeyData key;
@@ -202,18 +208,52 @@ add_callers(List *callers, Oid class)
 	scan = systable_beginscan(catalog, get_object_oid_index(class), true, NULL, 1, &key);
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		Caller		caller = {
-			class, *(Oid *) GETSTRUCT(tuple), class == ProcedureRelationId ? source_of_function(tuple) :
-			class == CastRelationId ? source_of_cast((Form_pg_cast) GETSTRUCT(tuple)) :
-			psprintf("%u", ((Form_pg_operator) GETSTRUCT(tuple))->oprcode)
-		};
+		Caller		caller = describe_caller(class, tuple);
 
-		if (caller.source != NULL)
+		if (caller.word != NULL)
 			callers = lappend(callers, memcpy(palloc_object(Caller), &caller, sizeof(caller)));
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return callers;
+}
+
+/* Returns the objects that a computed index may call, directly or not.  It reads the bodies of no other functions. */
+static List *
+objects_called_by_indexes(const List *tables)
+{
+	StringInfo	texts = makeStringInfo();
+	List	   *called = NIL;
+	List	   *others = NIL;
+	ListCell   *lc;
+
+	foreach(lc, tables)
+	{
+		const char *definitions = ((const HtableIndexedTable *) lfirst(lc))->definitions;
+
+		if (has_word(definitions, "condition") && (strchr(definitions, '.') != NULL || strstr(definitions, "::")))
+			appendStringInfo(texts, "%s ", definitions);
+	}
+	if (texts->len > 0)
+		others = add_objects_of_users(add_objects_of_users(add_objects_of_users(NIL, ProcedureRelationId),
+														   OperatorRelationId), CastRelationId);
+	for (bool has_oids = false; texts->len > 0; has_oids = true)
+	{
+		const char *text = texts->data;
+
+		texts = makeStringInfo();
+		foreach(lc, others)
+		{
+			Caller	   *caller = lfirst(lc);
+
+			if (!has_word(text, caller->word) && !(has_oids && has_word(text, psprintf("%u", caller->function))))
+				continue;
+			appendStringInfo(texts, "%s ", caller->source = source_of(caller));
+			called = lappend(called, caller);
+			others = foreach_delete_current(others, lc);
+		}
+	}
+	return called;
 }
 
 static void
@@ -223,9 +263,6 @@ append_object(List **objects, Oid class, Oid oid)
 
 	if (object.name == NULL)
 		return;
-	/* Waits for the sessions that are folding the function into an index. */
-	if (class == ProcedureRelationId)
-		htable_lock_function(GetSysCacheHashValue1(PROCOID, ObjectIdGetDatum(oid)), RowExclusiveLock);
 	object.name = without_quotes(object.name);
 	object.schema = object.schema != NULL ? without_quotes(object.schema) : NULL;
 	object.qualified = object.schema != NULL ? psprintf("%s.%s", object.schema, object.name) :
@@ -286,8 +323,7 @@ htable_index_watch_begin(const Node *stmt)
 			return NULL;
 	}
 	else if (IsA(stmt, AlterFunctionStmt))
-		watch.keeps_results = htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "strict") == NULL &&
-			htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "volatility") == NULL;
+		watch.keeps_results = htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "strict") == NULL;
 	else if (!IsA(stmt, CreateFunctionStmt) && !IsA(stmt, RenameStmt) && !IsA(stmt, AlterObjectSchemaStmt) &&
 			 !(IsA(stmt, AlterEnumStmt) && ((const AlterEnumStmt *) stmt)->oldVal != NULL))
 		return NULL;
@@ -377,7 +413,7 @@ code_of_namesakes(const CreateFunctionStmt *stmt, List **functions)
 	{
 		const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(&same->members[i]->tuple);
 
-		if (function->pronamespace != schema || !may_be_folded(function))
+		if (function->pronamespace != schema)
 			continue;
 		*functions = lappend_oid(*functions, function->oid);
 		appendStringInfo(code, "%u %d %s\n", function->prolang, function->proisstrict,
@@ -395,15 +431,16 @@ htable_index_watch_object(HtableIndexWatch *watch, Oid class, Oid oid)
 	ListCell   *lc;
 
 	append_object(&objects, class, oid);
-	if (objects != NIL && !watch->has_lists && OidIsValid(htable_extension_schema()))
-		watch->callers = add_callers(add_callers(add_callers(NIL, ProcedureRelationId), OperatorRelationId),
-									 CastRelationId);
-	objects = with_callers(watch, objects);
+	/* Waits for the sessions that are folding the function into an index. */
+	if (objects != NIL && class == ProcedureRelationId)
+		htable_lock_function(GetSysCacheHashValue1(PROCOID, ObjectIdGetDatum(oid)), RowExclusiveLock);
 	if (objects != NIL && !watch->has_lists)
 	{
 		watch->tables = copy_indexed_tables();
+		watch->callers = objects_called_by_indexes(watch->tables);
 		watch->has_lists = true;
 	}
+	objects = with_callers(watch, objects);
 	foreach(lc, watch->tables)
 	{
 		const HtableIndexedTable *table = lfirst(lc);

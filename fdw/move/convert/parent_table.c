@@ -315,6 +315,9 @@ set_partition_key(Oid parent, AttrNumber attnum)
 	CommandCounterIncrement();
 	update_default_partition_oid(parent, partition);
 	/* The relation cache keeps the key of a table that is open, or new in this transaction. */
+	if (rel->rd_partkeycxt != NULL)
+		MemoryContextSetParent(rel->rd_partkeycxt, CurTransactionContext);
+	rel->rd_partkeycxt = NULL;
 	rel->rd_partkey = NULL;
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

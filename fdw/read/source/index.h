@@ -147,11 +147,11 @@ extern int	htable_use_index_literals(void);
 extern int	htable_use_index_results(void);
 extern int	htable_use_catalog_path(void);
 
-/* Calls `visit` for the functions of analyzed expressions or index elements, until it returns true. */
-extern void htable_visit_functions(void *node, bool (*visit) (Oid function, void *context), void *context);
-
 /* Locks a function by the hash value of its OID in PROCOID, which is all that the planner tells of an inlined one. */
 extern void htable_lock_function(uint32 hash, LOCKMODE mode);
+
+/* For the object access hook: locks a function that folding evaluates, which the planner does not tell. */
+extern void htable_lock_evaluated_function(Oid function);
 
 /* Raises 55000 if the definition is stale. */
 extern void htable_refuse_stale_index(Oid relid, const HtableIndexDefinition *index);

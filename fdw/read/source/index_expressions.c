@@ -29,6 +29,12 @@
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
 
+/* Functions share this many locks, so that a transaction can replace any number of them. */
+#define FUNCTION_LOCKS	509
+
+/* Is the planner folding a written expression? */
+static bool is_folding = false;
+
 /* Settings besides search_path that change how a definition's text is written or read. */
 static const char *const literal_settings[][2] = {
 	{"DateStyle", "ISO, MDY"}, {"IntervalStyle", "postgres"}, {"array_nulls", "on"}, {"extra_float_digits", "3"},
@@ -209,41 +215,35 @@ depends_on_database(Node *node, void *unused)
 						  expression_tree_walker(node, depends_on_database, NULL)));
 }
 
-typedef struct FunctionVisit
-{
-	check_function_callback visit;
-	void	   *context;
-} FunctionVisit;
-
-static bool
-visit_functions(Node *node, void *context)
-{
-	const FunctionVisit *visit = context;
-
-	if (node != NULL && IsA(node, IndexElem))
-		return visit_functions(((IndexElem *) node)->expr, context);
-	return node != NULL && (check_functions_in_node(node, visit->visit, visit->context) ||
-							expression_tree_walker(node, visit_functions, context));
-}
-
-void
-htable_visit_functions(void *node, bool (*visit) (Oid function, void *context), void *context)
-{
-	(void) visit_functions(node, &(FunctionVisit) {visit, context});
-}
-
 void
 htable_lock_function(uint32 hash, LOCKMODE mode)
 {
-	LockDatabaseObject(ProcedureRelationId, hash, 1, mode);
+	LockDatabaseObject(ProcedureRelationId, hash % FUNCTION_LOCKS, 1, mode);
 }
 
-static bool
-lock_named_function(Oid function, void *unused)
+void
+htable_lock_evaluated_function(Oid function)
 {
-	if (function >= FirstNormalObjectId)
+	if (is_folding && function >= FirstNormalObjectId)
 		htable_lock_function(GetSysCacheHashValue1(PROCOID, ObjectIdGetDatum(function)), ShareLock);
-	return false;
+}
+
+static Node *
+fold(Node *node, List **inlined)
+{
+	Node	   *folded;
+
+	is_folding = true;
+	PG_TRY();
+	{
+		folded = (Node *) expression_planner_with_deps((Expr *) node, &(List *) {NIL}, inlined);
+	}
+	PG_FINALLY();
+	{
+		is_folding = false;
+	}
+	PG_END_TRY();
+	return folded;
 }
 
 /* Folds again until it has locked all inlined functions, so that a new body is either read here, or followed later. */
@@ -254,15 +254,13 @@ fold_under_locks(Node *node)
 	Node	   *folded;
 	int			before;
 
-	htable_visit_functions(node, lock_named_function, NULL);
 	do
 	{
-		List	   *relations;
 		List	   *used;
 		ListCell   *lc;
 
 		before = list_length(locked);
-		folded = (Node *) expression_planner_with_deps((Expr *) node, &relations, &used);
+		folded = fold(node, &used);
 		foreach(lc, used)
 		{
 			const PlanInvalItem *item = lfirst(lc);

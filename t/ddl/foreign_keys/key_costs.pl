@@ -1,7 +1,7 @@
 # key_costs.pl - with a foreign key on either side, a statement takes at most twice the RPCs plus ten, and twice the
 # bytes.  On a packed table it takes no more RPCs than on one of cells.
 #
-# The statements are the forms of write/footprints.txt that a table with keys can have, on 1000 rows with large values.
+# The statements are the forms of footprints.txt that a table with keys can have, on 1000 rows with large values.
 # Their COMMIT counts too.  The other table of each key is local, so all RPCs concern the measured table.
 use strict;
 use warnings;

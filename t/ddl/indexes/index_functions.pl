@@ -29,7 +29,7 @@ my @columns = qw(direct nested atomic operand);
 $db->do(<<"SQL");
 DROP ROLE IF EXISTS $author, $owner; CREATE ROLE $author; CREATE ROLE $owner; GRANT CREATE ON SCHEMA public TO PUBLIC;
 ALTER SERVER hbase OPTIONS (unbuilt_indexes 'on');
-CREATE SCHEMA lib; GRANT ALL ON SCHEMA lib TO PUBLIC; CREATE EXTENSION pg_trgm; CREATE EXTENSION fuzzystrmatch;
+CREATE SCHEMA lib; GRANT ALL ON SCHEMA lib TO PUBLIC; CREATE EXTENSION pg_trgm;
 CREATE TYPE lib.phase AS ENUM ('open', 'done', 'rare'); CREATE COLLATION lib.bytes (locale = 'C');
 @{[ join '; ', map { function("lib.$_(text)", $old) } qw(norm deep hidden applied) ]};
 @{[ function('lib.middle(text)', 'LIB.Deep($1)') ]}; @{[ function('lib.outer_one(text)', 'lib.middle($1)') ]};
@@ -42,7 +42,7 @@ CREATE UNIQUE INDEX by_direct ON t (lib.norm(direct)); CREATE UNIQUE INDEX by_ne
 CREATE UNIQUE INDEX by_atomic ON t (lib.whole(atomic));
 CREATE UNIQUE INDEX by_operand ON t ((OPERATOR(lib.~~~) operand));
 CREATE UNIQUE INDEX by_tag ON t (tag COLLATE lib.bytes) WHERE p = 'open' AND tag <> lib.exempt();
-CREATE INDEX by_rare ON t (note) WHERE q = 'rare'; CREATE INDEX by_sound ON t (soundex(note));
+CREATE INDEX by_rare ON t (note) WHERE q = 'rare'; CREATE INDEX by_likeness ON t (similarity(note, 'a'));
 CREATE INDEX by_trigram ON t USING gin (note gin_trgm_ops);
 INSERT INTO t VALUES (1, 'a', 'a', 'a', 'a', 'a', 'open'), (2, NULL, NULL, NULL, NULL, 'a', 'done')
 SQL
@@ -63,10 +63,10 @@ my @followed = (
 	'ALTER FUNCTION lib.norm(text) STABLE; ' . function('lib.norm(text)', $new),
 	q{ALTER FUNCTION lib.deep SET search_path = ''; } . function('lib.deep(text)', $old) . q{ SET search_path = ''},
 	'ALTER FUNCTION lib.whole SET SCHEMA public', 'ALTER OPERATOR lib.~~~ (NONE, text) SET SCHEMA public',
-	'ALTER FUNCTION lib.norm(text) COST 5', "ALTER FUNCTION lib.deep OWNER TO $author",
+	q{ALTER FUNCTION lib.norm(text) IMMUTABLE SET search_path = ''}, "ALTER FUNCTION lib.deep OWNER TO $author",
 	'ALTER TYPE lib.phase RENAME TO stage; CREATE TYPE lib.phase AS ENUM ()', 'ALTER TYPE lib.phase SET SCHEMA public',
 	q{ALTER TYPE lib.phase RENAME VALUE 'rare' TO 'odd'}, 'ALTER COLLATION lib.bytes RENAME TO octets',
-	'ALTER EXTENSION pg_trgm SET SCHEMA lib', 'ALTER EXTENSION fuzzystrmatch SET SCHEMA lib',
+	'ALTER EXTENSION pg_trgm SET SCHEMA lib',
 	'ALTER OPERATOR CLASS gin_trgm_ops USING gin RENAME TO trigrams',
 	'DROP FUNCTION lib.deep, lib.middle, lib.outer_one CASCADE', 'DROP FUNCTION lib.norm(int)',
 	function('lib.norm(anyelement)', q{'x'}) . '; DROP FUNCTION lib.norm(text) CASCADE',
@@ -74,13 +74,14 @@ my @followed = (
 	'DROP FUNCTION lib.norm(text) CASCADE; ' . function('lib.norm(text)', $new)
 		. '; CREATE UNIQUE INDEX by_direct ON t (lib.norm(direct))',
 	map { ($_, "$_ CASCADE") } 'DROP ROUTINE lib.norm(text)', 'DROP FUNCTION lib.hidden', 'DROP FUNCTION lib.applied',
-	'DROP OPERATOR lib.~~~ (NONE, text)', 'DROP COLLATION lib.bytes', "DROP OWNED BY $author", 'DROP EXTENSION pg_trgm',
-	'DROP EXTENSION fuzzystrmatch');
+	'DROP OPERATOR lib.~~~ (NONE, text)', 'DROP COLLATION lib.bytes', "DROP OWNED BY $author",
+	'DROP EXTENSION pg_trgm');
 
 # These would break the local table, or give the index a function that COMMIT cannot run.
 my @refused = ('DROP FUNCTION lib.deep', 'DROP FUNCTION lib.deep CASCADE', 'ALTER FUNCTION lib.deep RENAME TO x',
 	'ALTER SCHEMA lib RENAME TO shelf', function('lib.deep(text)', q{LANGUAGE plpgsql AS 'BEGIN RETURN $1; END'}),
-	function('lib.norm(text, int DEFAULT 0)', '$1'), 'ALTER FUNCTION lib.exempt STABLE',
+	function('lib.norm(text, int DEFAULT 0)', '$1'),
+	'ALTER FUNCTION lib.middle STABLE; ' . function('lib.deep(text)', $new),
 	q{ALTER FUNCTION lib.deep SET search_path = ''; } . function('lib.middle(text)', 'btrim(lib.deep($1))'));
 
 sub attempt
@@ -142,16 +143,24 @@ subtest 'locks' => sub {
 	$other->do('BEGIN; ALTER TABLE t ADD later int');
 	is(state_of($db, "SET LOCAL lock_timeout = '10s'; $_"), '', "$_ waits for no table")
 		for function('norm(text)', $old), function('norm(text)', $new), 'ALTER FUNCTION norm RENAME TO tag',
-		'DROP FUNCTION tag', function('lib.nor(text)', $old), 'DROP FUNCTION lib.nor', 'CREATE EXTENSION hstore';
+		'DROP FUNCTION tag', function('lib.nor(text)', $old), 'DROP FUNCTION lib.nor', 'CREATE EXTENSION citext';
 	$other->do('ROLLBACK');
-	$db->do(join '; ', function('inner_one(text)', $old), q{UPDATE t SET note = 'a' WHERE id = 1});
-	$other->do('BEGIN; ' . function('inner_one(text)', $new));
-	$db->do(function('late(text)', 'public.inner_one($1)'));
-	$db->do('CREATE UNIQUE INDEX by_note ON t (late(note))', { pg_async => DBD::Pg::PG_ASYNC() });
-	wait_for(60, sub { value($other, "SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
-	$other->do('COMMIT');
-	$db->pg_result;
-	is(state_of($db, q{INSERT INTO t (id, note) VALUES (9, ' a')}), '23505', 'a new index waits for a new body');
+	$db->do(q{UPDATE t SET note = 'a' WHERE id = 1});
+	for ([ 'inlined(text)', $old, $new, 'public.inlined($1)' ],
+		[ 'evaluated()', (map {"LANGUAGE plpgsql AS 'BEGIN RETURN ''$_''; END'"} '', ' '),
+			'btrim($1, public.evaluated())' ])
+	{
+		my ($inner, $before, $after, $call) = @$_;
+		$db->do(function($inner, $before));
+		$other->do('BEGIN; ' . function($inner, $after));
+		$db->do(function('late(text)', $call));
+		$db->do('CREATE UNIQUE INDEX by_note ON t (late(note))', { pg_async => DBD::Pg::PG_ASYNC() });
+		wait_for(60, sub { value($other, "SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
+		$other->do('COMMIT');
+		$db->pg_result;
+		is(state_of($db, q{INSERT INTO t (id, note) VALUES (9, ' a')}), '23505', "a new index waits for a new $inner");
+		$db->do('DROP FUNCTION late CASCADE');
+	}
 };
 
 is(effects("$as_dump DROP FUNCTION lib.norm(text);"

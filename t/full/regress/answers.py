@@ -20,7 +20,8 @@ NOT_SHARED = re.compile(
     "drop cascades to|other objects|(existing rows of|skipped scanning) foreign table|does not get the index"
 )
 
-# Known refusals of foreign tables (docs/limits.md, and PostgreSQL's manual): a message pattern for each SQLSTATE.
+# Known refusals of foreign tables (docs/operate/troubleshooting.md, and PostgreSQL's manual): a message pattern for
+# each SQLSTATE.
 REFUSED = {
     "42P10": "no unique or exclusion constraint matching",
     "42704": 'constraint ".*" (for table|of relation) ".*" does not exist',

@@ -56,7 +56,7 @@ for my $case (
 }
 is(differing('SELECT * FROM stay'), 0, 'none of them has written anything');
 
-# ---- the workarounds that docs/limits.md names ----
+# ---- the workarounds that docs/operate/troubleshooting.md names ----
 
 $db->begin_work;
 $db->do(q{INSERT INTO stay VALUES ('g100', 'new') ON CONFLICT DO NOTHING});
