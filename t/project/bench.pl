@@ -84,7 +84,7 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 		eval { Bench::Headlines::readme("<!-- bench/publish -->\n<!-- end -->\n", @reports, $_[0]) } // $@;
 	};
 	my $cells = qr/^\| 5000 point queries \K.*/m;
-	like($headlines->($layouts =~ s{$cells}{| 1 | 2 | 3 | 4 | 5 |}r), qr/by key, ms \| 1 \| 2 \| 3 \|$/m,
+	like($headlines->($layouts =~ s{$cells}{| 1 | 2 | 3 | 4 | 5 |}r), qr/by key, ms \| 1 \| 3 \|$/m,
 		'the README gets the elapsed times');
 	like($headlines->($layouts =~ s{$cells}{| failed |  |  |  |  |}r), qr/^the results lack the times/,
 		'a failed statement is not published');

@@ -19,8 +19,7 @@ my @MOVED = (
 my @CACHED = (
 	'full scan' => 'scan ROWS rows',
 	'point query, prepared' => 'one key, prepared',
-	'COPY, upsert mode' => 'COPY ROWS upserts, sorted keys',
-	'COPY, upsert mode, shuffled keys' => 'the same, shuffled keys');
+	'COPY, insert mode' => 'COPY a fifth as many new rows');
 
 use constant NOT_RUN => 'not run';
 
@@ -55,7 +54,7 @@ sub moved_row
 	my ($layouts, $name, $title) = @_;
 	my %cell;
 	@cell{ cells($layouts, 'statement') } = cells($layouts, $name);
-	my @times = @cell{ 'local, ms', 'cells, ms', 'packed, ms' };
+	my @times = @cell{ 'local, ms', 'packed, ms' };
 	die "the results lack the times of \"$name\"\n" if grep { !/^\d/ } map { $_ // q{} } @times;
 	return [ "$title, ms", @times ];
 }
@@ -64,9 +63,9 @@ sub moved_table
 {
 	my ($layouts) = @_;
 	my ($rows) = $layouts =~ /^(\d+ rows of \d+ columns)\./m;
-	my @sizes = $layouts =~ /table takes (\d+) MB .* cells take (\d+) MB, and packed rows (\d+) MB/;
+	my @sizes = $layouts =~ /table takes (\d+) MB .* cells take \d+ MB, and packed rows (\d+) MB/;
 	die "the results lack the sizes\n" if !$rows || !@sizes;
-	return Bench::Report::table([ $rows, 'local table', 'moved, cells', 'moved, packed' ], [ 'size, MB', @sizes ],
+	return Bench::Report::table([ $rows, 'local table', 'moved table' ], [ 'size, MB', @sizes ],
 		map { moved_row($layouts, @$_) } pairs @MOVED);
 }
 

@@ -43,7 +43,7 @@ sub apply_if
 }
 
 # Returns $value, and records whether it is beyond the named limit or goal.  Without a name there is neither.
-# $line tells figures apart that share a name; "NAME, LINE" may have a limit of its own.
+# $line tells figures apart that share a name; "NAME, LINE" may have a limit and a goal of its own.
 sub checked
 {
 	my ($name, $value, $line) = @_;
@@ -51,7 +51,8 @@ sub checked
 	my $figure = join ', ', $name, $line // ();
 	my $limit = $LIMIT{$figure} // $LIMIT{$name} // die "bench/limits.tsv does not list \"$figure\"\n";
 	$regression{ sprintf '%s: %.6g, but the limit is %s', $figure, $value, $limit } = 1 if is_beyond($value, $limit);
-	$missed{"| $figure | $GOAL{$name} |"} = 1 if is_beyond($value, $GOAL{$name});
+	my $goal = $GOAL{$figure} // $GOAL{$name};
+	$missed{"| $figure | $goal |"} = 1 if is_beyond($value, $goal);
 	return $value;
 }
 
