@@ -119,6 +119,18 @@ is(outcome($db, 'SET LOCAL htable_fdw.examined_rows_limit = 500;'
 	. ' DELETE FROM project WHERE (tenant, id) IN ((1, 3), (2, 4))'), 2, 'a batch of a composite key uses its index');
 $db->do('DROP INDEX task_tenant_project_idx');
 
+$db->do(<<"SQL");
+CREATE TABLE chapter (no int PRIMARY KEY); INSERT INTO chapter VALUES (1), (2), (3), (7), (8);
+CREATE TABLE page (id int, chapter int REFERENCES chapter ON UPDATE CASCADE);
+INSERT INTO page VALUES (1, 1), (2, 2), (8, 8);
+SELECT htable_move('chapter', 'hbase', '@{[ $t->table("chapter$$") ]}')
+SQL
+my $pages = q{SELECT string_agg(chapter::text, ' ' ORDER BY id) FROM page};
+is(outcome($db, "UPDATE chapter SET no = no + 1; $pages"), 'SQLSTATE 23505', 'a cascade never merges two parents');
+is(outcome($db, "UPDATE chapter SET no = no + 1 WHERE no > 5; $pages"), '1 2 9', '... but passes a value without rows');
+is(outcome($db, "UPDATE chapter SET no = no + 10; UPDATE chapter SET no = no - 9; $pages"), '2 3 10',
+	'... and one of an earlier statement');
+
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);
 is(state_of($db, $remove), 23503, 'a referring row counts although the snapshot lacks it');
