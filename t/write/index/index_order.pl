@@ -39,6 +39,14 @@ is(places($poll) . ", @{ $other->selectcol_arrayref($poll) }", '1 2 5, 6 9 10', 
 cmp_ok(examined($poll), '<', 100, '... and read few');
 $db->do('ROLLBACK');
 
+$db->do('CREATE TABLE job (id int PRIMARY KEY, is_taken bool DEFAULT false)');
+$db->do("SELECT htable_move('job', 'hbase', '@{[ $t->table('job') ]}')");
+my $claim = 'UPDATE job SET is_taken = true WHERE id IN'
+	. ' (SELECT id FROM job WHERE NOT is_taken ORDER BY id LIMIT 3 FOR UPDATE SKIP LOCKED)';
+$db->do($claim);
+$other->do('INSERT INTO job SELECT generate_series(1, 50)');
+is($db->do($claim), 3, 'a poll keeps its LIMIT in a table that the session last saw empty');
+
 my $join = 'SELECT m.place FROM message m JOIN author a ON a.id = m.author WHERE room = 0';
 my $page = 'ORDER BY m.place DESC LIMIT 5';
 for my $sql ("$join $page", "$join $page OFFSET 7", "$join ORDER BY place DESC, name LIMIT 5",
