@@ -583,53 +583,51 @@ htable_index_watch_end(HtableIndexWatch *watch)
 bool		htable_distrusts_functions = false;
 
 static const char *
-why_index_is_stale(Oid relid, const HtableIndexDefinition *index)
+why_index_is_stale(Oid relid, const HtableIndexDefinition *index, bool needs_proof)
 {
 	HtableIndexDefinition now = *index;
 	const char *obstacle;
 	ErrorData  *error;
 
 	if (htable_resolve_index(relid, index, &error) == NULL)
-		return psprintf("Its definition gets an error: %s.", error->message);
+		return needs_proof ? NULL : psprintf("Its definition gets an error: %s.", error->message);
 	if (htable_index_is_computed(index) && (obstacle = htable_try_to_fold_index(relid, &now)) != NULL)
-		return obstacle;
+		return needs_proof ? NULL : obstacle;
 	return htable_indexes_fold_alike(relid, index, &now) ? NULL : "A function has changed since the index was built.";
 }
 
-static void
-mark_stale_indexes(Oid relid)
-{
-	ListCell   *lc;
-
-	foreach(lc, lock_and_load_definitions(relid))
-	{
-		const HtableIndexDefinition *index = lfirst(lc);
-		const char *reason = why_index_is_stale(relid, index);
-
-		if (reason != NULL)
-			mark_as_stale(relid, index->name, reason);
-	}
-}
-
-/*
- * Called by the update to 2.0.  Another role may have taken a free name, so its functions are inlined, but never run as
- * the table's owner.
- */
-Datum
-htable_mark_stale_indexes(PG_FUNCTION_ARGS)
+/* Another role may have taken a free name, so its functions are inlined, but never run as the table's owner. */
+void
+htable_find_stale_indexes(Oid relid, bool needs_proof)
 {
 	htable_distrusts_functions = true;
 	PG_TRY();
 	{
 		ListCell   *lc;
 
-		foreach(lc, copy_indexed_tables())
-			mark_stale_indexes(((HtableIndexedTable *) lfirst(lc))->relid);
+		foreach(lc, lock_and_load_definitions(relid))
+		{
+			const HtableIndexDefinition *index = lfirst(lc);
+			const char *reason = why_index_is_stale(relid, index, needs_proof);
+
+			if (reason != NULL)
+				mark_as_stale(relid, index->name, reason);
+		}
 	}
 	PG_FINALLY();
 	{
 		htable_distrusts_functions = false;
 	}
 	PG_END_TRY();
+}
+
+/* Called by the update to 2.0. */
+Datum
+htable_mark_stale_indexes(PG_FUNCTION_ARGS)
+{
+	ListCell   *lc;
+
+	foreach(lc, copy_indexed_tables())
+		htable_find_stale_indexes(((HtableIndexedTable *) lfirst(lc))->relid, false);
 	PG_RETURN_VOID();
 }

@@ -165,6 +165,12 @@ extern void htable_index_watch_new_function(HtableIndexWatch *watch, const Creat
 /* Adapts the indexes to the finished statement, or raises 2BP01.  Returns true if it has dropped one. */
 extern bool htable_index_watch_end(HtableIndexWatch *watch);
 
+/*
+ * Marks the indexes whose functions have changed unnoticed.  With `needs_proof`, an error does not count as a change,
+ * since a restored dump may just have other owners or privileges.
+ */
+extern void htable_find_stale_indexes(Oid relid, bool needs_proof);
+
 /* While this is set, the object access hook passes each call to htable_refuse_function_of_other_role. */
 extern bool htable_distrusts_functions;
 

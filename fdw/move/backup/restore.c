@@ -394,6 +394,7 @@ rebuild_indexes(const HtableBackupTable *table)
 								get_rel_name(lfirst_oid(relid))),
 						 errhint("Make the table updatable, and run REINDEX.")));
 		}
+		htable_find_stale_indexes(lfirst_oid(relid), true);
 	}
 }
 

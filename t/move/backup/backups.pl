@@ -132,5 +132,17 @@ my $before = $pg->value($next);
 $pg->run('COMMIT');
 is($pg->value($next), $before, 'without mvcc, a COMMIT of one row needs no local transaction again');
 
+# ---- a dump of 1.11, which did not follow a replaced function ----
+
+my $norm = 'CREATE OR REPLACE FUNCTION norm(text) RETURNS text IMMUTABLE RETURN %s($1)';
+$pg->run(sprintf($norm, 'lower'), 'CREATE UNIQUE INDEX by_norm ON item (norm(code))',
+	'CREATE UNIQUE INDEX by_lower ON item (lower(code))');
+$app->backup(q{ttl => '1 day'});
+$copy = $app->dumped;
+my $rename = q{UPDATE pg_foreign_table SET ftoptions = ARRAY(SELECT replace(o, '%s(', '%s(') FROM unnest(ftoptions) o)};
+$copy->do(join '; ', sprintf($rename, 'norm', 'gone'), sprintf($norm, 'upper'), sprintf $rename, 'gone', 'norm');
+like($app->restore($copy), qr/index "by_norm" .* is stale/, 'a restore finds an index whose function was replaced');
+is(outcome($copy, q{SELECT index_name FROM htable_indexes WHERE state = 'stale'}), 'by_norm', '... and marks only that');
+
 $app->finish;
 done_testing();
