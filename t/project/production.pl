@@ -88,6 +88,16 @@ step('a page joined to a local table', postgres => '17999; 18000',
 	'ALTER TABLE price ADD PRIMARY KEY (id); ANALYZE price; SET htable_fdw.examined_rows_limit = 500',
 	'SELECT cents FROM stock LEFT JOIN price USING (id) ORDER BY stock.id DESC LIMIT 2');
 
+step('a page of a wide row', owner => '4999; 5000', q{SELECT ext.htable_create_table('hbase', 'wide', '["cf"]')},
+	q{CREATE FOREIGN TABLE tally (k text OPTIONS (column ':key'),
+		q bigint OPTIONS (column ':qualifier', encoding 'binary', "order" 'desc'),
+		n bigint OPTIONS (column ':value', encoding 'binary'))
+		SERVER hbase OPTIONS (table_name 'wide', family 'cf', shape 'cells', write_mode 'through')},
+	q{INSERT INTO tally SELECT 'a', n, n FROM generate_series(1, 5000) n},
+	q{SELECT n FROM tally WHERE k = 'a' ORDER BY q DESC LIMIT 2});
+step('... and its counters', owner => '2; 9', q{INSERT INTO tally VALUES ('a', 7, 2), ('b', 7, 2)
+	ON CONFLICT (k, q) DO UPDATE SET n = tally.n + excluded.n RETURNING n});
+
 # ---- an exclusive table ----
 
 step('the first backup', postgres => 0, q{CALL ext.htable_backup(ttl => '14 days')},
@@ -158,6 +168,12 @@ $_->do('BEGIN ISOLATION LEVEL SERIALIZABLE; SET LOCAL idle_in_transaction_sessio
 like(join(' ', map { outcome($rivals[ $_ - 1 ], "UPDATE job SET state = 'done' WHERE id = $_; COMMIT") } 1 .. 2),
 	qr/^0 SQLSTATE 40001$/, 'write skew fails in SERIALIZABLE');
 $_->disconnect for @rivals;
+
+step('a poll of a queue', owner => '3; 4', 'CREATE INDEX ON job (state, id)',
+	q{SELECT id FROM job WHERE state IN ('new', 'retry') AND id > 2 ORDER BY id LIMIT 2 FOR UPDATE SKIP LOCKED});
+my $norm = 'CREATE OR REPLACE FUNCTION norm(t text) RETURNS text IMMUTABLE RETURN';
+step('an index follows its function', owner => qr/^SQLSTATE 23505/, "$norm lower(t)",
+	'CREATE UNIQUE INDEX ON job (norm(name))', "$norm lower(btrim(t))", q{INSERT INTO job VALUES (0, ' j3')});
 
 step('a cascade', owner => '1001; 502', 'UPDATE event SET id = 502 WHERE id = 2', 'TABLE remark');
 
