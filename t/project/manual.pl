@@ -265,10 +265,10 @@ sub check_upgrade_steps
 			. " ', '), '') = '$expected' AS holds FROM ($query) AS listed" };
 	};
 	return check_session('the upgrade, with its query repeated', 'upgrade', @steps,
-		$lists->('3 server hbase, 4 table bill, 10 table arrived, 11 table person'),
+		$lists->('3 server hbase, 4 table bill, 8 table bill, 10 table arrived, 11 table person'),
 		{ place => 'the remaining steps', sql => q{ALTER SERVER hbase OPTIONS (ADD write_mode 'through',
 			ADD past_reads 'warn'); ALTER FOREIGN TABLE bill OPTIONS (ADD mvcc 'off'); DROP FOREIGN TABLE arrived} },
-		$lists->(''));
+		$lists->('8 table bill'));
 }
 
 my @pages = ('README.md');
