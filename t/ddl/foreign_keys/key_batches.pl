@@ -130,6 +130,16 @@ is(outcome($db, "UPDATE chapter SET no = no + 1; $pages"), 'SQLSTATE 23505', 'a 
 is(outcome($db, "UPDATE chapter SET no = no + 1 WHERE no > 5; $pages"), '1 2 9', '... but passes a value without rows');
 is(outcome($db, "UPDATE chapter SET no = no + 10; UPDATE chapter SET no = no - 9; $pages"), '2 3 10',
 	'... and one of an earlier statement');
+$db->do(<<"SQL");
+CREATE TABLE node (id int PRIMARY KEY, up int REFERENCES node ON UPDATE CASCADE, code numeric UNIQUE);
+CREATE TABLE label (code numeric REFERENCES node (code) ON UPDATE CASCADE ON DELETE CASCADE);
+INSERT INTO node VALUES (1, NULL, 1), (2, 1, 2); INSERT INTO label VALUES (1), (2);
+SELECT htable_move('node', 'hbase', '@{[ $t->table("node$$") ]}')
+SQL
+is(outcome($db, $_), 'SQLSTATE 23505', "... nor by $_")
+	for 'UPDATE node SET code = code + 1.0', 'UPDATE node SET id = id + 1, up = up + 1',
+	'WITH gone AS (DELETE FROM node WHERE id = 2) UPDATE node SET code = 2 WHERE id = 1';
+is(outcome($db, 'UPDATE node SET code = code - 1; TABLE label'), '0; 1', 'a value that is free by then is cascaded');
 
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);
