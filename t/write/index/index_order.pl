@@ -46,6 +46,9 @@ my $claim = 'UPDATE job SET is_taken = true WHERE id IN'
 $db->do($claim);
 $other->do('INSERT INTO job SELECT generate_series(1, 50)');
 is($db->do($claim), 3, 'a poll keeps its LIMIT in a table that the session last saw empty');
+$db->do($_) for 'DELETE FROM job WHERE id > 1', 'ANALYZE job', $claim;
+$other->do('INSERT INTO job SELECT generate_series(2, 50)');
+is($db->do($claim), 3, '... or analyzed with one row');
 
 my $join = 'SELECT m.place FROM message m JOIN author a ON a.id = m.author WHERE room = 0';
 my $page = 'ORDER BY m.place DESC LIMIT 5';
