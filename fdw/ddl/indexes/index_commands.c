@@ -309,7 +309,7 @@ accept_current_names(Oid relid, HtableIndexDefinition *index)
 static void
 fold_again(Oid relid, HtableIndexDefinition *index)
 {
-	const char *obstacle = htable_try_to_fold_index(relid, index);
+	const char *obstacle = htable_try_to_fold_index(relid, index, NULL);
 
 	if (obstacle != NULL)
 		ereport(WARNING,

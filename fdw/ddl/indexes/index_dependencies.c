@@ -527,7 +527,7 @@ follow_statement(const HtableIndexWatch *watch, const Dependent *dependent, bool
 		return refuse_statement(watch, dependent, NULL,
 								watch->drops ? "Use DROP ... CASCADE to drop the index too." : RECREATE_HINT);
 	if (htable_index_is_computed(index) && !(has_lost_name && watch->drops))
-		obstacle = htable_try_to_fold_index(relid, index);
+		obstacle = htable_try_to_fold_index(relid, index, NULL);
 	if (obstacle != NULL && !watch->keeps_results)
 		return refuse_statement(watch, dependent, obstacle, RECREATE_HINT);
 	has_new_entries = !htable_indexes_fold_alike(relid, index, &old);
@@ -582,23 +582,23 @@ htable_index_watch_end(HtableIndexWatch *watch)
 
 bool		htable_distrusts_functions = false;
 
+/* Sets *error if the reason is one. */
 static const char *
-why_index_is_stale(Oid relid, const HtableIndexDefinition *index, bool needs_proof)
+why_index_is_stale(Oid relid, const HtableIndexDefinition *index, ErrorData **error)
 {
 	HtableIndexDefinition now = *index;
 	const char *obstacle;
-	ErrorData  *error;
 
-	if (htable_resolve_index(relid, index, &error) == NULL)
-		return needs_proof ? NULL : psprintf("Its definition gets an error: %s.", error->message);
-	if (htable_index_is_computed(index) && (obstacle = htable_try_to_fold_index(relid, &now)) != NULL)
-		return needs_proof ? NULL : obstacle;
+	if (htable_resolve_index(relid, index, error) == NULL)
+		return psprintf("Its definition gets an error: %s.", (*error)->message);
+	if (htable_index_is_computed(index) && (obstacle = htable_try_to_fold_index(relid, &now, error)) != NULL)
+		return obstacle;
 	return htable_indexes_fold_alike(relid, index, &now) ? NULL : "A function has changed since the index was built.";
 }
 
 /* Another role may have taken a free name, so its functions are inlined, but never run as the table's owner. */
 void
-htable_find_stale_indexes(Oid relid, bool needs_proof)
+htable_find_stale_indexes(Oid relid, bool is_restored)
 {
 	htable_distrusts_functions = true;
 	PG_TRY();
@@ -608,9 +608,10 @@ htable_find_stale_indexes(Oid relid, bool needs_proof)
 		foreach(lc, lock_and_load_definitions(relid))
 		{
 			const HtableIndexDefinition *index = lfirst(lc);
-			const char *reason = why_index_is_stale(relid, index, needs_proof);
+			ErrorData  *error = NULL;
+			const char *reason = why_index_is_stale(relid, index, &error);
 
-			if (reason != NULL)
+			if (reason != NULL && !(is_restored && error != NULL && error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE))
 				mark_as_stale(relid, index->name, reason);
 		}
 	}

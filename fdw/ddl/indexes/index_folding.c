@@ -216,7 +216,7 @@ fold_copy(void *trial)
 }
 
 const char *
-htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index)
+htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index, ErrorData **cause)
 {
 	FoldingTrial trial = {relid, *index};
 	ErrorData  *error = htable_attempt(fold_copy, &trial, true);
@@ -225,6 +225,8 @@ htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index)
 		*index = trial.index;
 	else if (htable_sqlstate_must_end_query(error->sqlerrcode))
 		ReThrowError(error);
+	if (cause != NULL)
+		*cause = error;
 	return error != NULL ? psprintf("Its expressions cannot be stored: %s.", error->message) : NULL;
 }
 

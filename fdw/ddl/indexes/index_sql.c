@@ -157,7 +157,7 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 	if (!htable_uses_only_user_columns(stmt->whereClause))
 		return "Its WHERE clause has a system column or the whole row.";
 	written = written_definition(relid, stmt, false);
-	if (written.elements != NIL && (obstacle = htable_try_to_fold_index(relid, &written)) != NULL)
+	if (written.elements != NIL && (obstacle = htable_try_to_fold_index(relid, &written, NULL)) != NULL)
 		return obstacle;
 	*hint = "Leave that clause out.";
 	if (stmt->unique && (stmt->deferrable || stmt->nulls_not_distinct))

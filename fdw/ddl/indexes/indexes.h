@@ -24,7 +24,7 @@ extern List *htable_leading_columns(Oid relid, Node *predicate, const List *colu
  * unchanged, and returns the reason.
  */
 extern void htable_fold_index(Oid relid, HtableIndexDefinition *index);
-extern const char *htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index);
+extern const char *htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index, ErrorData **cause);
 
 /* Have both definitions the same entries?  One PostgreSQL release may spell them otherwise than another. */
 extern bool htable_indexes_fold_alike(Oid relid, const HtableIndexDefinition *a, const HtableIndexDefinition *b);
@@ -166,10 +166,10 @@ extern void htable_index_watch_new_function(HtableIndexWatch *watch, const Creat
 extern bool htable_index_watch_end(HtableIndexWatch *watch);
 
 /*
- * Marks the indexes whose functions have changed unnoticed.  With `needs_proof`, an error does not count as a change,
- * since a restored dump may just have other owners or privileges.
+ * Marks the indexes whose functions have changed unnoticed.  In a restored database a missing privilege does not count,
+ * since a dump can be restored with other owners.
  */
-extern void htable_find_stale_indexes(Oid relid, bool needs_proof);
+extern void htable_find_stale_indexes(Oid relid, bool is_restored);
 
 /* While this is set, the object access hook passes each call to htable_refuse_function_of_other_role. */
 extern bool htable_distrusts_functions;

@@ -138,11 +138,16 @@ my $norm = 'CREATE OR REPLACE FUNCTION norm(text) RETURNS text IMMUTABLE RETURN 
 $pg->run(sprintf($norm, 'lower'), 'CREATE UNIQUE INDEX by_norm ON item (norm(code))',
 	'CREATE UNIQUE INDEX by_lower ON item (lower(code))');
 $app->backup(q{ttl => '1 day'});
-$copy = $app->dumped;
 my $rename = q{UPDATE pg_foreign_table SET ftoptions = ARRAY(SELECT replace(o, '%s(', '%s(') FROM unnest(ftoptions) o)};
-$copy->do(join '; ', sprintf($rename, 'norm', 'gone'), sprintf($norm, 'upper'), sprintf $rename, 'gone', 'norm');
-like($app->restore($copy), qr/index "by_norm" .* is stale/, 'a restore finds an index whose function was replaced');
-is(outcome($copy, q{SELECT index_name FROM htable_indexes WHERE state = 'stale'}), 'by_norm', '... and marks only that');
+for ([ sprintf($norm, 'upper'), 'CALL htable_restore(' . $pg->db->quote($app->new_namespace) . ')' ],
+	[ $norm =~ s/RETURN %s.*/LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'/r, 'SELECT htable_backup_take_over()' ])
+{
+	my ($replacement, $call) = @$_;
+	$copy = $app->dumped;
+	$copy->do(join '; ', sprintf($rename, 'norm', 'gone'), $replacement, sprintf $rename, 'gone', 'norm');
+	like(said($copy, $call), qr/index "by_norm" .* is stale/, 'a dump shows the index whose function was replaced');
+	is(outcome($copy, q{SELECT index_name FROM htable_indexes WHERE state = 'stale'}), 'by_norm', '... and only that');
+}
 
 $app->finish;
 done_testing();
