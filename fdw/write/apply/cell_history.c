@@ -13,8 +13,8 @@
 /* HistoryKey.time of the entry that stands for the newest marker of a family or column. */
 #define NEWEST_MARKER_PSEUDO_TIMESTAMP	(-1)
 
-/* HistoryKey.type of the entry that lists all cells with one timestamp. */
-#define KEY_TYPE_PUTS_BY_TIMESTAMP	0
+/* HistoryKey.type of the entry that lists all cells with one timestamp, or of one column. */
+#define KEY_TYPE_LIST_OF_PUTS	0
 
 typedef struct HistoryKey
 {
@@ -27,7 +27,7 @@ typedef struct HistoryKey
 typedef struct HistoryEntry
 {
 	HistoryKey	key;
-	/* Timestamp, or -1 if removed; for KEY_TYPE_PUTS_BY_TIMESTAMP, index of the last cell in `puts`. */
+	/* Timestamp, or -1 if removed; for KEY_TYPE_LIST_OF_PUTS, index of the last cell in `puts`. */
 	int64		newest;
 	char		status;
 } HistoryEntry;
@@ -59,20 +59,21 @@ history_keys_equal(const HistoryKey *a, const HistoryKey *b)
 #define SH_DEFINE
 #include "lib/simplehash.h"
 
-/* A cell in the linked list of the cells with one timestamp. */
-typedef struct SameTimestampPutLink
+/* A cell in such a linked list. */
+typedef struct PutLink
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	int64		previous;		/* Index in `puts` of the previous cell with this timestamp, or -1. */
-} SameTimestampPutLink;
+	int64		time;
+	int64		previous;		/* Index in `puts` of the list's previous cell, or -1. */
+} PutLink;
 
 struct HtableHistory
 {
 	struct entries_hash *entries;
 	int64		newest;
-	bool		by_time;
-	SameTimestampPutLink *puts;
+	HtableHistoryLists lists;
+	PutLink *puts;
 	int64		nputs;
 	int64		max_puts;
 };
@@ -80,12 +81,12 @@ struct HtableHistory
 static const rc_bytes no_name = {NULL, 0};
 
 HtableHistory *
-htable_history_make(bool by_time)
+htable_history_make(HtableHistoryLists lists)
 {
 	HtableHistory *history = palloc0(sizeof(HtableHistory));
 
 	history->entries = entries_create(CurrentMemoryContext, 32, NULL);
-	history->by_time = by_time;
+	history->lists = lists;
 	history->newest = -1;
 	return history;
 }
@@ -102,21 +103,27 @@ htable_history_newest_timestamp(const HtableHistory *history)
 	return history->newest;
 }
 
-static void
-link_put_by_timestamp(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+static HistoryKey
+key_of_list(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	HistoryKey	key = {no_name, no_name, time, KEY_TYPE_PUTS_BY_TIMESTAMP};
+	return history->lists == HTABLE_HISTORY_BY_TIME ? (HistoryKey) {no_name, no_name, time, KEY_TYPE_LIST_OF_PUTS} :
+		(HistoryKey) {family, qualifier, 0, KEY_TYPE_LIST_OF_PUTS};
+}
+
+static void
+link_put(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+{
 	bool		found;
-	HistoryEntry *entry = entries_insert(history->entries, key, &found);
+	HistoryEntry *entry = entries_insert(history->entries, key_of_list(history, family, qualifier, time), &found);
 
 	if (history->nputs == history->max_puts)
 	{
 		history->max_puts = Max(2 * history->max_puts, 32);
 		history->puts = history->puts == NULL
-			? MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(SameTimestampPutLink) * history->max_puts)
-			: repalloc_huge(history->puts, sizeof(SameTimestampPutLink) * history->max_puts);
+			? MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(PutLink) * history->max_puts)
+			: repalloc_huge(history->puts, sizeof(PutLink) * history->max_puts);
 	}
-	history->puts[history->nputs] = (SameTimestampPutLink) {family, qualifier, found ? entry->newest : -1};
+	history->puts[history->nputs] = (PutLink) {family, qualifier, time, found ? entry->newest : -1};
 	entry->newest = history->nputs++;
 }
 
@@ -133,8 +140,8 @@ htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes qualifier, 
 
 	entry->newest = found ? Max(entry->newest, time) : time;
 	history->newest = Max(history->newest, time);
-	if (history->by_time && type == RC_CELL_PUT && !found)
-		link_put_by_timestamp(history, family, qualifier, time);
+	if (history->lists != HTABLE_HISTORY_UNLISTED && type == RC_CELL_PUT && !found)
+		link_put(history, family, qualifier, time);
 	return !found;
 }
 
@@ -217,17 +224,31 @@ htable_history_count_newer_versions(const HtableHistory *history, rc_bytes famil
 	return n;
 }
 
-bool
-htable_history_has_visible_cell_at(const HtableHistory *history, int64 time)
+static bool
+lists_visible_cell(const HtableHistory *history, HistoryKey list)
 {
-	int64		index = newest_value_of_history_entry(history, no_name, no_name, time, KEY_TYPE_PUTS_BY_TIMESTAMP);
+	const HistoryEntry *entry = entries_lookup(history->entries, list);
 
-	Assert(history->by_time);
-	for (; index >= 0; index = history->puts[index].previous)
+	for (int64 i = entry != NULL ? entry->newest : -1; i >= 0; i = history->puts[i].previous)
 	{
-		if (htable_history_version_is_visible(history, history->puts[index].family,
-											  history->puts[index].qualifier, time))
+		const PutLink *put = &history->puts[i];
+
+		if (htable_history_version_is_visible(history, put->family, put->qualifier, put->time))
 			return true;
 	}
 	return false;
+}
+
+bool
+htable_history_has_visible_cell_at(const HtableHistory *history, int64 time)
+{
+	Assert(history->lists == HTABLE_HISTORY_BY_TIME);
+	return lists_visible_cell(history, key_of_list(history, no_name, no_name, time));
+}
+
+bool
+htable_history_has_visible_cell_in(const HtableHistory *history, rc_bytes family, rc_bytes qualifier)
+{
+	Assert(history->lists == HTABLE_HISTORY_BY_COLUMN);
+	return lists_visible_cell(history, key_of_list(history, family, qualifier, 0));
 }

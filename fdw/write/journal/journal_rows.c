@@ -202,7 +202,7 @@ set_outcome_from_delete_markers(void *rows, int index, const rc_row *raw)
 {
 	HtableJournalRow *row = list_nth(rows, index);
 	const rc_netrow *net = &row->recorded;
-	HtableHistory *history = net->nversions > 0 ? htable_history_make(false) : NULL;
+	HtableHistory *history = net->nversions > 0 ? htable_history_make(HTABLE_HISTORY_UNLISTED) : NULL;
 	bool		deleted = false;
 
 	for (size_t i = 0; i < raw->ncells; i++)
