@@ -21,7 +21,10 @@ CREATE FUNCTION guarded() RETURNS int LANGUAGE plpgsql
 	AS 'BEGIN RETURN next_no(); EXCEPTION WHEN division_by_zero THEN RETURN 0; END';
 CREATE FUNCTION counted() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN count(*) FROM invoice; END';
 CREATE FUNCTION unrelated() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN count(*) FROM pg_am; END';
-ALTER TABLE invoice ALTER no SET DEFAULT next_no()
+CREATE FUNCTION highest() RETURNS int LANGUAGE plpgsql
+	AS 'BEGIN RETURN coalesce(max(no), 0) FROM invoice; EXCEPTION WHEN division_by_zero THEN RETURN 0; END';
+CREATE VIEW quota AS SELECT * FROM invoice WHERE highest() < 3 WITH CHECK OPTION;
+ALTER TABLE invoice ALTER no SET DEFAULT guarded()
 SQL
 
 sub rows_after
@@ -36,17 +39,32 @@ sub rows_after
 sub insert { my ($no) = @_; return "INSERT INTO invoice SELECT g, $no FROM generate_series(1, 5) g" }
 
 my $late = insert('CASE WHEN g > 2 THEN next_no() ELSE g END');
-my @statements = (q{COPY invoice (id) FROM PROGRAM 'seq 5'}, $late,
-	map { ($_, "$_ ON CONFLICT DO NOTHING", "$_ ON CONFLICT (id) DO UPDATE SET no = invoice.no + 1") }
-	map { insert("$_()") } qw(next_no guarded counted));
+my @statements = (q{COPY invoice (id) FROM PROGRAM 'seq 5'}, $late, insert('g') . ' RETURNING guarded()',
+	'INSERT INTO quota VALUES (1, 1), (2, 2), (3, 3)',
+	map({ ($_, "$_ ON CONFLICT DO NOTHING", "$_ ON CONFLICT (id) DO UPDATE SET no = invoice.no + 1") }
+		(map { insert("$_()") } qw(next_no guarded counted)),
+		map { "ALTER TABLE invoice ADD CHECK (highest() < $_); " . insert('g') } 3, 9));
 my %local = map { $_ => rows_after($_) } @statements;
-$db->do(qq{SELECT htable_move('invoice', 'hbase', '@{[ $t->table('invoice') ]}')});
-is(rows_after($_), $local{$_}, $_) for @statements;
-is(rows_after($_), 'SQLSTATE 0A000', "a batch that cannot be shown is refused: $_")
-	for "$late ON CONFLICT DO NOTHING", $late =~ s/next_no/guarded/r;
-
 my $load = 'INSERT INTO invoice SELECT g, unrelated() FROM generate_series(1, 500) g';
-cmp_ok(rpcs_of($db, $load, reset => 'DELETE FROM invoice', enough => 10), '<=', 10, 'other functions keep the batches');
+my $hbase = $t->table('invoice');
+for my $step ("htable_move('invoice', 'hbase', '$hbase')", q{htable_add_parent('invoice')})
+{
+	$db->do("SELECT $step");
+	is(rows_after($_), $local{$_}, $_) for @statements;
+	is(rows_after($_), 'SQLSTATE 0A000', "a batch that cannot be shown is refused: $_")
+		for "$late ON CONFLICT DO NOTHING", $late =~ s/next_no/guarded/r;
+	cmp_ok(rpcs_of($db, $load, reset => 'DELETE FROM invoice', enough => 10), '<=', 10, 'other functions keep batches');
+	$db->do('DELETE FROM invoice');
+}
+
+$db->do(<<"SQL") for qw(note same_note);
+CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key'), no int) SERVER hbase
+	OPTIONS (table_name '@{[ $t->table('note') ]}', family 'f')
+SQL
+$db->do(qq{SELECT htable_create_table('hbase', '@{[ $t->table('note') ]}', '["f"]')});
+$db->do(q{CREATE FUNCTION notes() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN count(*) FROM same_note; END'});
+is(outcome($db, 'INSERT INTO note SELECT g, notes() FROM generate_series(1, 3) g; SELECT no FROM note'), '0; 1; 2',
+	'... also through another foreign table');
 
 $t->finish;
 done_testing();
