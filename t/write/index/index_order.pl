@@ -44,6 +44,7 @@ $db->do("SELECT htable_move('job', 'hbase', '@{[ $t->table('job') ]}')");
 my $claim = 'UPDATE job SET is_taken = true WHERE id IN'
 	. ' (SELECT id FROM job WHERE NOT is_taken ORDER BY id LIMIT 3 FOR UPDATE SKIP LOCKED)';
 $db->do($claim);
+unlike(plan_of($db, 'SELECT FROM job a JOIN job b USING (is_taken)'), qr/Nested Loop/, 'an empty table may be filled');
 $other->do('INSERT INTO job SELECT generate_series(1, 50)');
 is($db->do($claim), 3, 'a poll keeps its LIMIT in a table that the session last saw empty');
 $db->do($_) for 'DELETE FROM job WHERE id > 1', 'ANALYZE job', $claim;
