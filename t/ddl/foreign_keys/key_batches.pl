@@ -140,6 +140,13 @@ is(outcome($db, $_), 'SQLSTATE 23505', "... nor by $_")
 	for 'UPDATE node SET code = code + 1.0', 'UPDATE node SET id = id + 1, up = up + 1',
 	'WITH gone AS (DELETE FROM node WHERE id = 2) UPDATE node SET code = 2 WHERE id = 1';
 is(outcome($db, 'UPDATE node SET code = code - 1; TABLE label'), '0; 1', 'a value that is free by then is cascaded');
+$db->do(<<"SQL");
+CREATE TABLE edge (a int REFERENCES node ON UPDATE CASCADE, b int REFERENCES node ON UPDATE CASCADE, PRIMARY KEY (a, b));
+CREATE TABLE weight (a int, b int, FOREIGN KEY (a, b) REFERENCES edge ON UPDATE CASCADE);
+INSERT INTO edge VALUES (1, 2); INSERT INTO weight VALUES (1, 2);
+SELECT htable_move('edge', 'hbase', '@{[ $t->table("edge$$") ]}')
+SQL
+is(outcome($db, 'UPDATE node SET id = id + 100; TABLE weight'), '101,102', '... and so is a row that changes twice');
 
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);
