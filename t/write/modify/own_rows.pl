@@ -65,6 +65,8 @@ $db->do(qq{SELECT htable_create_table('hbase', '@{[ $t->table('note') ]}', '["f"
 $db->do(q{CREATE FUNCTION notes() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN count(*) FROM same_note; END'});
 is(outcome($db, 'INSERT INTO note SELECT g, notes() FROM generate_series(1, 3) g; SELECT no FROM note'), '0; 1; 2',
 	'... also through another foreign table');
+$load = 'INSERT INTO invoice SELECT g, (SELECT notes()) FROM generate_series(1, 500) g ON CONFLICT DO NOTHING';
+cmp_ok(rpcs_of($db, $load, reset => 'DELETE FROM invoice', enough => 10), '<=', 10, 'another table keeps the batches');
 
 $t->finish;
 done_testing();
