@@ -98,6 +98,7 @@ sub create_hbase_table
 	my ($d, $name, $has_endpoints) = @_;
 	my %families = map { $_ => { VERSIONS => HTableDeclarations::FAMILIES->{$_} } } families_of($d);
 	$families{c}{KEEP_DELETED_CELLS} = 'true' unless is_stamped($d);
+	$families{':multirow'} = JSON::PP::false;
 	$foreign->do("SELECT htable_create_table('hbase', '$name', '" . encode_json(\%families) . q{', '{\\\\x02,b}')});
 	return if !$has_endpoints || release_is_before('2.5');
 	$foreign->do("SELECT htable_set_endpoint('hbase', '$name', '$_')") for qw(aggregate multirow);
