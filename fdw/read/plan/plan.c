@@ -151,7 +151,7 @@ reverse_surcharge(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, Cost total
 		return 0;
 	if (htable_may_take_few_rows(root) &&
 		(root->query_pathkeys == NIL || linitial(root->query_pathkeys) == linitial(pathkeys)))
-		return total * REVERSE_PAGE_SURCHARGE;
+		return bms_membership(root->all_baserels) == BMS_MULTIPLE ? total * REVERSE_PAGE_SURCHARGE : 0;
 	return Min(rows, MAX_CHARGED_REVERSE_ROWS) * (HTABLE_REVERSE_STEP_ROWS - 1) * info->row.read;
 }
 
