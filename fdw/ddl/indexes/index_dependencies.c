@@ -611,7 +611,9 @@ htable_find_stale_indexes(Oid relid, bool is_restored)
 			ErrorData  *error = NULL;
 			const char *reason = why_index_is_stale(relid, index, &error);
 
-			if (reason != NULL && !(is_restored && error != NULL && error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE))
+			if (is_restored && error != NULL && error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE)
+				continue;
+			if (reason != NULL)
 				mark_as_stale(relid, index->name, reason);
 		}
 	}

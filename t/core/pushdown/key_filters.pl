@@ -132,8 +132,8 @@ foreach my $sql (q{SELECT * FROM versions WHERE usr = 'u7'}, q{SELECT * FROM cel
 $db->do("CREATE FOREIGN TABLE dated ($key, ts int8 OPTIONS (column ':timestamp'), page text) $on)");
 cmp_ok(counted(q{SELECT page FROM dated WHERE usr = 'u7' AND ts < 1000 FOR UPDATE}, 'Rows Examined'), '<', ROWS / 10,
 	'a past time window still skips files');
-unlike(plan_of($db, q{SELECT n FROM far WHERE page || '' = 'x' AND n + 0 = 1 ORDER BY at DESC LIMIT 1000}), qr/Sort Key/,
-	'a descending page is not sorted because few matches are expected');
+unlike(plan_of($db, q{SELECT n FROM far WHERE page || '' = 'x' AND n + 0 = 1 ORDER BY at DESC LIMIT 1000}),
+	qr/Sort Key/, 'a descending page is not sorted because few matches are expected');
 
 # ---- where there is no filter ----
 

@@ -141,7 +141,8 @@ is(outcome($db, $_), 'SQLSTATE 23505', "... nor by $_")
 	'WITH gone AS (DELETE FROM node WHERE id = 2) UPDATE node SET code = 2 WHERE id = 1';
 is(outcome($db, 'UPDATE node SET code = code - 1; TABLE label'), '0; 1', 'a value that is free by then is cascaded');
 $db->do(<<"SQL");
-CREATE TABLE edge (a int REFERENCES node ON UPDATE CASCADE, b int REFERENCES node ON UPDATE CASCADE, PRIMARY KEY (a, b));
+CREATE TABLE edge (a int REFERENCES node ON UPDATE CASCADE, b int REFERENCES node ON UPDATE CASCADE,
+	PRIMARY KEY (a, b));
 CREATE TABLE weight (a int, b int, FOREIGN KEY (a, b) REFERENCES edge ON UPDATE CASCADE);
 INSERT INTO edge VALUES (1, 2); INSERT INTO weight VALUES (1, 2);
 SELECT htable_move('edge', 'hbase', '@{[ $t->table("edge$$") ]}')
