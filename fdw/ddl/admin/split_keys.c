@@ -122,7 +122,9 @@ sample_init(KeySample *sample, int regions)
 	*sample = (KeySample) {
 		.capacity = MAX_SAMPLE_KEYS_PER_REGION,.max_keys = (int64) regions * MAX_SAMPLE_KEYS_PER_REGION,.probability = 1
 	};
-	sample->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw split keys", ALLOCSET_SMALL_SIZES);
+	/* With ALLOCSET_SMALL_SIZES, a recycled context could keep its larger chunks, and take twice the memory. */
+	sample->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw split keys", 0,
+											2 * ALLOCSET_SMALL_INITSIZE, ALLOCSET_SMALL_MAXSIZE);
 	sample->keys = MemoryContextAlloc(sample->context, sizeof(rc_bytes) * sample->capacity);
 	sample->max_bytes = (Size) maintenance_work_mem * 1024;
 	pg_prng_seed(&sample->random, 0);
