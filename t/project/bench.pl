@@ -59,6 +59,8 @@ sub compared
 my $result = compared([ 10, 100, 30 ], [ 20, 400, 50 ]);
 is($result->{ratio}{java}{median}, 0.5, 'a ratio is the median of what the rounds say, not of all times');
 is($result->{sides}{fdw}{ms}{max}, 100, 'warm-up rounds do not count');
+is(Bench::Compare::compare({ %$row, least_rounds => 3 }, { map { $_ => Given->new(@slow, 1, 2, 3) } qw(fdw java) },
+	'near', 1)->{sides}{fdw}{ms}{max}, 3, 'a row takes its least rounds in a shorter run');
 {
 	my $other = Given->new(1 .. 9);
 	$other->{answer} = '1|3';

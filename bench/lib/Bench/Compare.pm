@@ -6,7 +6,7 @@ package Bench::Compare;
 use strict;
 use warnings;
 
-use List::Util qw(min pairkeys pairs);
+use List::Util qw(max pairkeys pairs);
 
 use Bench::Measure qw(spread);
 use Bench::Rows;
@@ -42,8 +42,9 @@ sub compare
 {
 	my ($row, $side, $place, $rounds) = @_;
 	$row->{check}->($side) if $row->{check};
-	my $samples = take_turns($row, $side, min($rounds, $row->{rounds} // $rounds));
-	my %result = (name => $row->{name}, place => $place, per => $row->{per},
+	$rounds = max($rounds, $row->{least_rounds} // ());
+	my $samples = take_turns($row, $side, $rounds);
+	my %result = (name => $row->{name}, place => $place, per => $row->{per}, rounds => $rounds,
 		order => [grep { $samples->{$_} } pairkeys @{ $row->{sides} }]);
 	for my $name (@{ $result{order} })
 	{

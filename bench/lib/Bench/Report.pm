@@ -120,7 +120,9 @@ sub md_times
 	my $title = $place eq 'near' ? 'Loopback'
 		: "Through a proxy that adds $report->{setting}{delay_ms} ms each way";
 	my @sides = (@SIDES, (grep { $_->{sides}{local} } @rows) ? 'local' : ());
-	return "## $title\n\nTimes in ms; the point query and LIMIT for one of many.\n\n"
+	my @longer = map { qq{ "$_->{name}" has $_->{rounds} rounds.} }
+		grep { ($_->{rounds} // 0) > $report->{setting}{rounds} } @rows;
+	return join(q{}, "## $title\n\nTimes in ms; the point query and LIMIT for one of many.", @longer, "\n\n")
 		. table([ 'what', map({ $SIDE{$_} } @sides), map({ "/ $SIDE{$_}" } @sides[1 .. $#sides]) ],
 			map { my $row = $_;
 				[ $row->{name}, map({ time_of($row->{sides}{$_}{ms}) } @sides),

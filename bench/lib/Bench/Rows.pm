@@ -4,7 +4,7 @@
 # in which they are taken: htable_fdw first, then Java with one scanner or thread,
 # Java with four threads, Phoenix, a local table.
 # "before" is done before the time of each sample begins,
-# "rounds" the most that are taken, "answer" what is compared in place of what the
+# "least_rounds" overrides fewer --rounds, "answer" what is compared in place of what the
 # work gave.  bench/README.md explains them.
 package Bench::Rows;
 use strict;
@@ -14,6 +14,7 @@ use constant {
 	AGE => 42,				# one of a hundred
 	KEYS => 5000,
 	LIMITS => 50,			# LIMIT queries in a sample
+	POINT_ROUNDS => 15,		# samples of the point query scatter by half
 };
 
 my $ALL = 'SELECT count(name), sum(age), max(city), sum(score) FROM';
@@ -47,7 +48,7 @@ sub comparisons
 		{ name => 'descending range of 1 %', per => 1,
 			sides => [ fdw => { sql => "$ALL (SELECT * FROM t WHERE id >= '$from' AND id < '$to' ORDER BY id DESC) r" },
 				java => "1 range $from $to" ] },
-		{ name => 'point query, prepared', per => $points,
+		{ name => 'point query, prepared', per => $points, least_rounds => POINT_ROUNDS,
 			sides => [ fdw => { pgbench => point_script('t', $rows), transactions => $points },
 				java => "1 get $points", phoenix => "1 get $points",
 				local => { pgbench => point_script('local_copy', $rows), transactions => $points } ],

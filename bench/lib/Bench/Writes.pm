@@ -6,7 +6,7 @@ package Bench::Writes;
 use strict;
 use warnings;
 
-use List::Util qw(min shuffle);
+use List::Util qw(shuffle);
 
 use Bench::Jvm;
 use Bench::Measure qw(median spread peak_kb);
@@ -17,7 +17,6 @@ use constant {
 	PHOENIX_TABLE => 'bench_upsert',	# one of its own: it adds a cell to each row
 	IN_FLIGHT => 4,				# lists of the Java client at a time, as htable_fdw's Multis
 	INSERTS => 5,				# insert mode has one row of so many
-	ROUNDS => 3,				# at most: a round is a minute
 };
 
 # Files of rows: all, the same shuffled, and those for INSERT's promise.
@@ -97,7 +96,7 @@ sub comparisons
 {
 	my ($regions, $file) = @_;
 	my $before = sub { empty(@_, $regions) };
-	my %both = (per => 1, rounds => ROUNDS, before => $before, answer => \&contents);
+	my %both = (per => 1, before => $before, answer => \&contents);
 	return (
 		{ name => $NAMES[0], %both,
 			sides => [ fdw => { copy => "COPY w_upsert FROM '$file->{all}'" }, java => "1 load $file->{all}",
@@ -124,7 +123,7 @@ sub checks
 {
 	my ($run, $side, $file) = @_;
 	my (@ratio, @grown, %all);
-	for my $round (0 .. min($run->{rounds}, ROUNDS))
+	for my $round (0 .. $run->{rounds})
 	{
 		my %ms;
 		for my $mode (qw(upsert insert))
