@@ -16,6 +16,7 @@ typedef struct BufferedInsert
 {
 	dlist_node	node;
 	HtableModify *modify;
+	void		(*finish_batch) (HtableModify *modify);
 	SubTransactionId begun_in;
 } BufferedInsert;
 
@@ -65,11 +66,11 @@ was_used_by_function(const HtableMapping *mapping)
 }
 
 void
-htable_list_buffered_insert(HtableModify *modify)
+htable_list_buffered_insert(HtableModify *modify, void (*finish_batch) (HtableModify *modify))
 {
 	BufferedInsert *entry = MemoryContextAlloc(modify->estate->es_query_cxt, sizeof(BufferedInsert));
 
-	*entry = (BufferedInsert) {.modify = modify,.begun_in = GetCurrentSubTransactionId()};
+	*entry = (BufferedInsert) {.modify = modify,.finish_batch = finish_batch,.begun_in = GetCurrentSubTransactionId()};
 	htable_at_reset(modify->estate->es_query_cxt, unlist_buffered_insert, entry);
 	dlist_push_head(&buffered_inserts, &entry->node);
 	if (was_used_by_function(modify->mapping))
@@ -81,7 +82,7 @@ static bool
 try_to_finish_batch(const BufferedInsert *entry)
 {
 	if (entry->modify->insert->rows.nrows > 0 && entry->begun_in == GetCurrentSubTransactionId())
-		htable_insert_finish_batch(entry->modify);
+		entry->finish_batch(entry->modify);
 	return entry->modify->insert->rows.nrows == 0;
 }
 
