@@ -190,6 +190,7 @@ subtest 'the update to 2.0' => sub {
 	is(state_of($db, $_), '55000', "refused: $_")
 		for q{INSERT INTO t (id, nested) VALUES (9, 'z')}, q{UPDATE t SET nested = 'z' WHERE id = 3},
 		q{SELECT htable_move_back('t')};
+	like($db->errstr, qr/restoring index "by_\w+" \(drop it/, 'the move back names the index in its way');
 	is(state_of($db, function('lib.deep(text)', $new) . '; ALTER FUNCTION lib.middle COST 1'), '', 'DDL goes on');
 	is(state_of($db, 'REINDEX INDEX by_nested'), '23505', 'REINDEX finds the duplicates');
 	is(state_of($db, 'DELETE FROM t WHERE id = 3; REINDEX INDEX by_nested'), '', '... which DELETE can remove');

@@ -211,8 +211,9 @@ $db->do("SELECT htable_move('p1', 'hbase', '$small')");
 is(state_of($db, q{COPY p FROM PROGRAM 'echo 1,1,a,bad; echo 2,1,a,bad' CSV}), '23505',
 	'a partition keeps the unique constraints of its parent, and COPY obeys them');
 $db->do(q{ALTER TYPE mood RENAME VALUE 'bad' TO 'poor'});
-like(state_of($db, q{SELECT htable_move_back('p1')}) . $db->errstr, qr/^22P02.*restoring index "by_mood"/s,
-	'an outdated WHERE clause names its index');
+$db->do(q{SELECT htable_move_back('p1')});
+like(value($db, q{SELECT pg_get_indexdef('by_mood'::regclass)}), qr/WHERE \(m = 'poor'::mood\)/,
+	'a WHERE clause follows a renamed label');
 $db->do('DROP TABLE p');
 
 $_->disconnect for $db, $other, $writer;
