@@ -169,7 +169,7 @@ is(scalar(() = $svg =~ /<rect class="java near" [^>]*height="9"/g), 1, 'the plot
 $SIG{ALRM} = sub { die "the proxy keeps us waiting\n" };
 alarm 60;
 
-my $build = `cc -std=gnu11 -Wall -Wextra -Werror -O2 -o $dir/proxy $Bin/../../bench/proxy.c 2>&1`;
+my $build = `cc -std=gnu2x -Wall -Wextra -Werror -O2 -o $dir/proxy $Bin/../../bench/proxy.c 2>&1`;
 is($build, '', 'the proxy compiles without a warning');
 
 my $server = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 1) or die "listen: $!";
