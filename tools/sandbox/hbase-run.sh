@@ -13,8 +13,9 @@ set -euo pipefail
 lib=$1 conf=$2 pidfile=$3
 shift 3
 [ $# -gt 0 ] || set -- org.apache.hadoop.hbase.master.HMaster start
-# What HBase and Hadoop need to reach into on Java 17.
-opens=(--add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED)
+# What HBase and Hadoop need to reach into on Java 25.
+opens=(--add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED
+    --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
 java=java
 if [ -n "${HTABLE_JAVA8:-}" ]; then java=$HTABLE_JAVA8/bin/java opens=(); fi
 # ZooKeeper's own web server would take port 8080.

@@ -2,6 +2,7 @@
 
 JAVA_CLASSES=$SANDBOX/classes
 JAVA_OPENS='--add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED'
+JAVA_OPENS+=' --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
 
 # java_classpath [CONFDIR]
 java_classpath() {
@@ -21,7 +22,7 @@ java_build() {
     else
         mkdir -p "$new"
         # shellcheck disable=SC2086
-        javac ${JVM_LIGHT//-XX/-J-XX} -proc:none -nowarn -Xlint:-options --release 11 \
+        javac ${JVM_LIGHT//-XX/-J-XX} -proc:none -nowarn -Xlint:-options --release 25 \
             -d "$new" -cp "$(jars_of_client)/*" \
             "$ROOT"/tools/java/*.java >"$LOGS/javac.log" 2>&1 9>&- ||
             die "javac failed ($(grep -m 1 error "$LOGS/javac.log")); log: $LOGS/javac.log"

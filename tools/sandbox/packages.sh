@@ -35,11 +35,16 @@ packages_missing() {
 # For HBase and the tests.
 packages_missing_to_test() {
     command -v prove >/dev/null || echo perl
-    command -v javac >/dev/null || echo default-jdk-headless
+    has_jdk 25 || echo openjdk-25-jdk-headless
     command -v mvn >/dev/null || echo maven
     perl -MDBD::Pg -e 1 2>/dev/null || echo libdbd-pg-perl
     command -v pgbackrest >/dev/null || echo pgbackrest
     compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || echo libfaketime
+}
+
+# has_jdk MAJOR: is the default Java a JDK of this release or a later one?
+has_jdk() {
+    command -v javac >/dev/null && [[ $(java --version 2>/dev/null) =~ [0-9]+ ]] && [ "${BASH_REMATCH[0]}" -ge "$1" ]
 }
 
 has_header() {

@@ -63,7 +63,7 @@ versions_pg() {
 
 pg_config_major() { "$1" --version 2>/dev/null | sed 's/^PostgreSQL \([0-9]*\).*/\1/'; }
 
-# Since 2.5, HBase 2 is published for two generations of Hadoop; only one runs on Java 17.
+# Since 2.5, HBase 2 is published for two generations of Hadoop; only one runs on Java 25.
 versions_hbase() {
     case $1 in
         2.[0-4].*|2.*-*|[!2]*) export HTABLE_HBASE_VERSION=$1 ;;

@@ -25,7 +25,7 @@ ycsb_build() {
     YCSB_CLASSPATH="$YCSB_CLASSES:$HBASE_CLASSPATH:$(ycsb_jars)/*"
     rm -rf "$YCSB_CLASSES"
     mkdir -p "$YCSB_CLASSES"
-    javac -nowarn -Xlint:-options -proc:none --release 11 -cp "$YCSB_CLASSPATH" -d "$YCSB_CLASSES" \
+    javac -nowarn -Xlint:-options -proc:none --release 25 -cp "$YCSB_CLASSPATH" -d "$YCSB_CLASSES" \
         "$YCSB_SOURCES"/*.java >"$LOGS/javac-ycsb.log" 2>&1 ||
         die "javac failed ($(grep -m 1 error "$LOGS/javac-ycsb.log")); log: $LOGS/javac-ycsb.log"
     export YCSB_CLASSPATH

@@ -14,7 +14,7 @@ use HTableTest qw(release_is_before);
 use HTableUtils qw(outcome state_of text_of);
 use Test::More;
 
-plan skip_all => 'the private HBase needs Java 17, and has no Kerberos'
+plan skip_all => 'the private HBase needs Java 25, and has no Kerberos'
 	if release_is_before('2.5') || $ENV{HTABLE_KEYTABS};
 
 my $tools = "$FindBin::RealBin/../../../tools/sandbox";

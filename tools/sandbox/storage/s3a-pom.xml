@@ -11,17 +11,17 @@
   <packaging>pom</packaging>
 
   <properties>
-    <sdk.version>2.29.52</sdk.version>
+    <sdk.version>2.35.4</sdk.version>
   </properties>
 
   <dependencies>
     <dependency>
-      <groupId>org.apache.hadoop</groupId><artifactId>hadoop-aws</artifactId><version>3.4.2</version>
+      <groupId>org.apache.hadoop</groupId><artifactId>hadoop-aws</artifactId><version>3.4.3</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
       <groupId>software.amazon.s3.analyticsaccelerator</groupId>
-      <artifactId>analyticsaccelerator-s3</artifactId><version>1.2.1</version>
+      <artifactId>analyticsaccelerator-s3</artifactId><version>1.3.1</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency>
