@@ -1,5 +1,5 @@
 # Stand-ins for the base images of docker/Dockerfile, for .ci/images on a machine without Docker.
-# The context is a Debian 12 from debootstrap.
+# The context is a Debian 12 from debootstrap, with this machine's JDK in /opt/java.
 FROM scratch AS debian
 COPY . /
 ENV LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin:/sbin:/bin
@@ -7,7 +7,8 @@ RUN printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/
 
 FROM debian AS java
 ARG DEBIAN_FRONTEND=noninteractive
-RUN apt-get update && apt-get install -y --no-install-recommends openjdk-17-jre-headless maven
+RUN apt-get update && apt-get install -y --no-install-recommends maven
+ENV JAVA_HOME=/opt/java PATH=/opt/java/bin:$PATH
 
 # PostgreSQL comes from the last point release.  The security archive is added afterwards, so this image is usually
 # older than its package archive, as is an official image that was pulled some months ago.

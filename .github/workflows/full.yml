@@ -26,6 +26,13 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       # The sandbox fetches its S3 server with micromamba.
       - uses: mamba-org/setup-micromamba@v2
         with:

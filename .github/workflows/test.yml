@@ -16,7 +16,7 @@ jobs:
   test:
     runs-on: ubuntu-latest
     container:
-      image: debian:bookworm
+      image: gcc:16
       # Without an init process, stopped servers remain as zombies.  Parallel queries need /dev/shm.
       options: --init --shm-size 1g
     timeout-minutes: 120
@@ -33,9 +33,9 @@ jobs:
           - {options: --assert, hbase: 2.6.4}
           - {options: --pg 15, hbase: 2.5.13}
           - {options: --pg 15, hbase: 3.0.0-alpha-4}
-          - {options: --pg 15, hbase: 2.4.9, java8: true}
-          - {options: --pg 15, hbase: 2.2.7, java8: true}
-          - {options: --pg 15, hbase: 2.0.2, java8: true}
+          - {options: --pg 15, hbase: 2.4.9}
+          - {options: --pg 15, hbase: 2.2.7}
+          - {options: --pg 15, hbase: 2.0.2}
     env:
       DEBIAN_FRONTEND: noninteractive
     steps:
@@ -48,16 +48,17 @@ jobs:
           /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v4
-      # Debian has no Java 8 for old releases of HBase.  The last version becomes the default.
-      - if: matrix.java8
-        uses: actions/setup-java@v4
+      # Old releases of HBase need Java 8.  The last version becomes the default.
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: |
             8
-            17
-      - if: matrix.java8
-        run: echo "HTABLE_JAVA8_HOME=$JAVA_HOME_8_X64" >>"$GITHUB_ENV"
+            25
+      - run: echo "HTABLE_JAVA8_HOME=$JAVA_HOME_8_X64" >>"$GITHUB_ENV"
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       # Only the jars: a cached build of PostgreSQL would hide its later releases.
       - uses: actions/cache@v4
         with:
@@ -91,6 +92,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
       # The sandbox fetches an old glibc with micromamba.
       - uses: mamba-org/setup-micromamba@v2
         with:
