@@ -141,7 +141,7 @@ silent(fake_server *s, fake_request *r)
 }
 
 static void
-unreachable(void)
+unreachable_server(void)
 {
 	rc_read		read = check_read(&all, 1);
 	int64_t		before;
@@ -289,7 +289,7 @@ main(void)
 	all = check_range("", true, "", false);
 	lies();
 	oddities();
-	unreachable();
+	unreachable_server();
 	deadlines();
 	pauses();
 	rest();

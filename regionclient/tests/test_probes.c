@@ -14,7 +14,7 @@ static fake_server server;
 static rc_client *client;
 static rc_error err;
 static rc_range ranges[NRANGES];
-static char keys[NRANGES + 1][8];
+static char keys[NRANGES + 1][16];
 
 /* What came back. */
 static int	rows;
