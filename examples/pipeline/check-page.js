@@ -79,8 +79,7 @@ async function intercept(text, handler) {
 async function hold(text, action) {
   const held = [];
   let released = false;
-  let arrived;
-  const first = new Promise((resolve) => { arrived = resolve; });
+  const { promise: first, resolve: arrived } = Promise.withResolvers();
   await intercept(text, (route) => {
     if (released) return route.fallback();
     held.push({ route, response: route.fetch() });
@@ -192,10 +191,14 @@ async function doubleClick() {
 
 async function lostResponses() {
   const unknown = ['It is not known whether card web-0003 was saved. It is safe to add the same member again.'];
+  const failure = (errcode) => (route) =>
+    route.fulfill({ json: { data: { createMember: null }, errors: [{ extensions: { exception: { errcode } } }] } });
   const losses = {
     'a lost response': (route) => route.fetch().then(() => route.abort()),
     "a proxy's timeout": (route) => route.fulfill({ status: 504, body: 'Gateway Timeout' }),
-    'error 40003': (route) => route.fulfill({ json: { errors: [{ errcode: '40003' }] } }),
+    'error 40003': failure('40003'),
+    'a canceled COMMIT': failure('57014'),
+    'a lost connection to PostgreSQL': failure('ECONNRESET'),
     'a failed COMMIT': (route) => route.fulfill({ status: 500, json: { errors: [{ message: 'failed' }] } }),
   };
   await visit();

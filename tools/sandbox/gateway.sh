@@ -1,5 +1,6 @@
-# gateway.sh - the HTTP gateway of examples/pipeline: its packages, start and stop.
+# gateway.sh - the HTTP gateway of examples/pipeline: its Node.js, its packages, start and stop.
 #
+# Node.js is the machine's if that is new enough, else conda-forge's: Debian's is too old.
 # What npm installs is kept in the cache, a directory for each lock file: complete or
 # absent, as the jars are.
 
@@ -7,6 +8,10 @@ GATEWAY_SOURCE=$ROOT/examples/pipeline
 GATEWAY_PID_FILE=$SANDBOX/gateway.pid
 GATEWAY_LOG=$LOGS/gateway.log
 GATEWAY_START_LIMIT=60          # seconds
+GATEWAY_NODE_MAJOR=26           # as "engines" in package.json
+GATEWAY_NODE_CACHED=$CACHE/nodejs-$GATEWAY_NODE_MAJOR
+GATEWAY_NODE_NEED_MB=700
+GATEWAY_MODULES_NEED_MB=500
 
 gateway_pid() { cat "$GATEWAY_PID_FILE" 2>/dev/null || true; }
 
@@ -14,16 +19,36 @@ gateway_running() { process_is "$(gateway_pid)" "$GATEWAY_SOURCE/gateway.js"; }
 
 gateway_modules() { echo "$CACHE/npm-$(cksum <"$GATEWAY_SOURCE/package-lock.json" | cut -d' ' -f1)"; }
 
+gateway_node_installed() {
+    command -v npm >/dev/null &&
+        [[ $(node --version 2>/dev/null) =~ ^v([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge "$GATEWAY_NODE_MAJOR" ]
+}
+
+gateway_node_ensure() {
+    if gateway_node_installed || [ -f "$GATEWAY_NODE_CACHED/complete" ]; then return; fi
+    command -v micromamba >/dev/null ||
+        die "the gateway needs Node.js $GATEWAY_NODE_MAJOR or later:" \
+            "put its node and npm first on PATH, or install micromamba to get it from conda-forge"
+    conda_ensure "Node.js $GATEWAY_NODE_MAJOR" "nodejs=$GATEWAY_NODE_MAJOR" \
+        "$GATEWAY_NODE_CACHED" "$GATEWAY_NODE_NEED_MB"
+}
+
+gateway_path() { if gateway_node_installed; then echo "$PATH"; else echo "$GATEWAY_NODE_CACHED/bin:$PATH"; fi; }
+
+# gateway_run COMMAND...: runs it with the gateway's Node.js and packages.  Only CommonJS searches NODE_PATH.
+gateway_run() { PATH=$(gateway_path) NODE_PATH=$(gateway_modules)/node_modules "$@"; }
+
 gateway_ensure() {
     local dir new
+    gateway_node_ensure
     dir=$(gateway_modules)
     if [ -d "$dir" ]; then return; fi
-    need_space "$CACHE" 300
+    need_space "$CACHE" "$GATEWAY_MODULES_NEED_MB"
     mkdir -p "$CACHE" || die "cannot write in $CACHE"
     say "fetching PostGraphile and what it needs into $dir"
     new=$(mktemp -d "$dir.XXXXXX")
     cp "$GATEWAY_SOURCE/package.json" "$GATEWAY_SOURCE/package-lock.json" "$new/"
-    if ! (cd "$new" && npm ci --ignore-scripts --no-audit --no-fund) >"$LOGS/npm.log" 2>&1 9>&-; then
+    if ! (cd "$new" && gateway_run npm ci --ignore-scripts --no-audit --no-fund) >"$LOGS/npm.log" 2>&1 9>&-; then
         rm -rf "$new"
         die "npm could not fetch them ($(grep -m 1 -iE 'err' "$LOGS/npm.log")); log: $LOGS/npm.log"
     fi
@@ -37,14 +62,14 @@ gateway_start() {
     local begin=$SECONDS
     choose_port http_port "${HTABLE_HTTP_PORT:-}" 18080
     : >"$GATEWAY_LOG"
-    NODE_PATH=$(gateway_modules)/node_modules PORT=$(state_get http_port) \
+    PATH=$(gateway_path) NODE_PATH=$(gateway_modules)/node_modules PORT=$(state_get http_port) \
         DATABASE_URL="postgres://library_web@127.0.0.1:$(state_get pg_port)/postgres" \
         setsid node "$GATEWAY_SOURCE/gateway.js" >"$GATEWAY_LOG" 2>&1 </dev/null 9>&- &
     echo $! >"$GATEWAY_PID_FILE"
     until grep -q '^listening' "$GATEWAY_LOG"; do
         sleep 0.2
         gateway_running && [ $((SECONDS - begin)) -lt "$GATEWAY_START_LIMIT" ] ||
-            die "the gateway did not start ($(tail -n 1 "$GATEWAY_LOG")); log: $GATEWAY_LOG"
+            die "the gateway did not start ($(grep -m 1 -iE '^\w*error\b' "$GATEWAY_LOG")); log: $GATEWAY_LOG"
     done
 }
 

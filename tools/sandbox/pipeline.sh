@@ -22,8 +22,6 @@ pipeline_settings() {
 
 pipeline_packages_missing() {
     command -v curl >/dev/null || echo curl
-    command -v node >/dev/null || echo nodejs
-    command -v npm >/dev/null || echo npm
     [ -n "$(pipeline_browser)" ] || echo chromium
     queryserver_packages_missing
 }
@@ -135,12 +133,9 @@ pipeline_hdfs() { echo "webhdfs://127.0.0.1:$(cluster_port namenode_http)"; }
 # ---- the steps ----
 
 pipeline_up() {
+    gateway_ensure
     if cluster_running && postgres_running; then with_lock pipeline_build; fi
     cluster_up
-    if [ "$(node -p 'parseInt(process.versions.node)')" -lt 18 ]; then
-        die "Node.js is $(node --version), and the gateway needs 18 or later"
-    fi
-    gateway_ensure
     queryserver_ensure
 }
 
@@ -247,6 +242,11 @@ pipeline_serve() {
     pipeline_is "a form of another site is refused" \
         "$(curl -sS -d 'query=mutation {createMember(input: {member: {id: "jkt-0004"}}) {member {id}}}' "$(gateway_url)/graphql")" \
         'Unsupported Media Type'
+    pipeline_is "a browser gets no GraphQL editor" \
+        "$(curl -sS -H 'Accept: text/html' -o /dev/null -w '%{http_code}' "$(gateway_url)/graphql")" 406
+    pipeline_is "a filter has only columns: no OR, NOT or related tables" \
+        "$(pipeline_ask '{"query": "{__type(name: \"MemberFilter\") {inputFields {name}}}"}')" \
+        '{"data":{"__type":{"inputFields":[{"name":"id"},{"name":"name"},{"name":"city"},{"name":"email"}]}}}'
     pipeline_is "SQL sees what it wrote" \
         "$(pipeline_value "SELECT name, born FROM library.member WHERE id = 'jkt-0003'")" 'Śrī|2000'
     pipeline_is "HBase's own client sees it, with Phoenix's marker" \
@@ -255,8 +255,7 @@ pipeline_serve() {
 }
 
 pipeline_page() {
-    NODE_PATH=$(gateway_modules)/node_modules node "$PIPELINE/check-page.js" \
-        "$(gateway_url)/" "$(pipeline_browser)" "$SANDBOX/page.png"
+    gateway_run node "$PIPELINE/check-page.js" "$(gateway_url)/" "$(pipeline_browser)" "$SANDBOX/page.png"
 }
 
 # ---- all members as each reader has them: a line for each, in the order of the keys ----
@@ -276,12 +275,10 @@ pipeline_members_thin() { queryserver_python "$PIPELINE/thin.py" "$(queryserver_
 
 pipeline_members_graphql() {
     pipeline_ask '{"query": "{allMembers(orderBy: PRIMARY_KEY_ASC) {nodes {id name city born email}}}"}' |
-        node -p 'JSON.parse(fs.readFileSync(0)).data.allMembers.nodes.map((row) => Object.values(row).join("\t")).join("\n")'
+        gateway_run node -p 'JSON.parse(fs.readFileSync(0)).data.allMembers.nodes.map((row) => Object.values(row).join("\t")).join("\n")'
 }
 
-pipeline_members_page() {
-    NODE_PATH=$(gateway_modules)/node_modules node "$PIPELINE/read-page.js" "$(gateway_url)/" "$(pipeline_browser)"
-}
+pipeline_members_page() { gateway_run node "$PIPELINE/read-page.js" "$(gateway_url)/" "$(pipeline_browser)"; }
 
 pipeline_same() {
     local wanted

@@ -16,16 +16,14 @@ const CONSTRAINTS = new Map([
   ['member_born', 'The year of birth must be between 1900 and this year.'],
 ]);
 const TAKEN = '23505';
-const OUTCOME_UNKNOWN = /^(40003|57P0.)$/;    // HBase's response was lost, or PostgreSQL ended the session
 
 // `member` is the one that the request was to save, if any.
 function inWords(status, { errcode, constraint }, member) {
   if (errcode === TAKEN) return `Card ${member.id} belongs to somebody already.`;
   if (CONSTRAINTS.has(constraint)) return CONSTRAINTS.get(constraint);
   if (status >= 400 && status < 500) return `The server has refused this (HTTP ${status}).`;
-  if (member && (!errcode || OUTCOME_UNKNOWN.test(errcode))) {
-    return `It is not known whether card ${member.id} was saved. It is safe to add the same member again.`;
-  }
+  // Any other error may be that of COMMIT, and the gateway drops the WARNING that says whether rows were written.
+  if (member) return `It is not known whether card ${member.id} was saved. It is safe to add the same member again.`;
   if (!status) return 'The server does not answer. Please check the connection and try again.';
   return 'The database could not do this just now. Please try again in a moment.';
 }
@@ -42,7 +40,7 @@ async function ask(query, variables, signal) {
 
   // A proxy may answer in the gateway's place, with anything.
   if (response?.ok && answer?.data && !answer.errors) return answer.data;
-  const error = answer?.errors?.[0] ?? {};
+  const error = answer?.errors?.[0]?.extensions?.exception ?? {};
   throw new Failure(inWords(response?.status, error, variables.member), error.errcode);
 }
 
