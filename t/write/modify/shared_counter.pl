@@ -12,7 +12,7 @@ use List::Util qw(any sum0);
 use Test::More;
 
 # Only a counter's first increments race to create it, so there are many short rounds.
-use constant { SESSIONS => 8, ROUNDS => 10, INCREMENTS => 4, JAVA_INCREMENTS => 20 };
+use constant { SESSIONS => 8, ROUNDS => 50, INCREMENTS => 4, JAVA_INCREMENTS => 20 };
 
 # Most DELETEs conflict, so their rounds go on until one has come between increments.
 use constant MAX_ROUNDS => 200;
