@@ -134,6 +134,9 @@ extern void htable_run_deferred_key_checks(const char *id);
 /* Runs the key's deferred checks, and drops it. */
 extern void htable_drop_key(const HtableForeignKey *key);
 
+/* Call before a statement with a data-modifying WITH runs. */
+extern void htable_keys_note_modifying_cte(CommandId command);
+
 extern void htable_keys_before_commit(bool is_prepare);
 
 /* Forgets what an aborted subtransaction has done, or with InvalidSubTransactionId the ended transaction. */

@@ -148,6 +148,10 @@ INSERT INTO edge VALUES (1, 2); INSERT INTO weight VALUES (1, 2);
 SELECT htable_move('edge', 'hbase', '@{[ $t->table("edge$$") ]}')
 SQL
 is(outcome($db, 'UPDATE node SET id = id + 100; TABLE weight'), '101,102', '... and so is a row that changes twice');
+$db->do('INSERT INTO node VALUES (103), (104), (105); INSERT INTO edge VALUES (105, 102), (105, 103)');
+$db->do('INSERT INTO weight VALUES (105, 102), (105, 103)');
+is(outcome($db, 'WITH e AS (UPDATE edge SET b = b + 1 WHERE a = 105) UPDATE node SET id = 7 WHERE id = 101'),
+	'SQLSTATE 23505', 'a cascade into a table does not let its WITH merge two parents');
 
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);
