@@ -50,6 +50,12 @@ is($db->do($claim), 3, 'a poll keeps its LIMIT in a table that the session last 
 $db->do($_) for 'DELETE FROM job WHERE id > 1', 'ANALYZE job', $claim;
 $other->do('INSERT INTO job SELECT generate_series(2, 50)');
 is($db->do($claim), 3, '... or analyzed with one row');
+my $poll = 'SELECT id FROM job WHERE NOT is_taken ORDER BY id';
+for my $taken ("($poll LIMIT 3 FOR UPDATE SKIP LOCKED)", "(SELECT * FROM ($poll FOR UPDATE SKIP LOCKED) p LIMIT 3)")
+{
+	is($db->do("WITH c AS (SELECT id FROM job WHERE id IN $taken) UPDATE job SET is_taken = true FROM c"
+		. ' WHERE job.id = c.id'), 3, "... also inside a WITH: $taken");
+}
 
 my $join = 'SELECT m.place FROM message m JOIN author a ON a.id = m.author WHERE room = 0';
 my $page = 'ORDER BY m.place DESC LIMIT 5';
