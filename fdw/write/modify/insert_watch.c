@@ -7,6 +7,7 @@
 #include "fdw/read/scan/scan.h"
 
 #include "access/xact.h"
+#include "catalog/partition.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -43,10 +44,22 @@ static bool
 shows_table_of(Oid relid, const HtableMapping *mapping)
 {
 	return relid == mapping->relid ||
-		(htable_has_relation(relid) && strcmp(htable_hbase_table_of(relid), mapping->table_name) == 0);
+		(htable_has_relation(relid) && htable_table_options(relid)->can->has_servers &&
+		 strcmp(htable_hbase_table_of(relid), mapping->table_name) == 0);
 }
 
-/* A partition's INSERT begins only after the functions of its first row have run. */
+static Oid
+partition_root(Oid relid)
+{
+	List	   *ancestors = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
+
+	return ancestors != NIL ? llast_oid(ancestors) : relid;
+}
+
+/*
+ * A partition's INSERT begins only after the functions of its first row have run.  One that has used a sibling then may
+ * use this partition for a later row.
+ */
 static bool
 was_used_by_function(const HtableMapping *mapping)
 {
@@ -59,7 +72,10 @@ was_used_by_function(const HtableMapping *mapping)
 	keymap_start_iterate(last_uses, &at);
 	while ((use = keymap_iterate(last_uses, &at)) != NULL)
 	{
-		if (DatumGetCommandId(use->value) > own && shows_table_of(*(const Oid *) use->key.data, mapping))
+		Oid			used = *(const Oid *) use->key.data;
+
+		if (DatumGetCommandId(use->value) > own &&
+			(shows_table_of(used, mapping) || partition_root(used) == partition_root(mapping->relid)))
 			return true;
 	}
 	return false;

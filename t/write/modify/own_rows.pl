@@ -66,7 +66,19 @@ $db->do(q{CREATE FUNCTION notes() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 
 is(outcome($db, 'INSERT INTO note SELECT g, notes() FROM generate_series(1, 3) g; SELECT no FROM note'), '0; 1; 2',
 	'... also through another foreign table');
 $load = 'INSERT INTO invoice SELECT g, (SELECT notes()) FROM generate_series(1, 500) g ON CONFLICT DO NOTHING';
-cmp_ok(rpcs_of($db, $load, reset => 'DELETE FROM invoice', enough => 10), '<=', 10, 'another table keeps the batches');
+# Without the function, the same load takes 10 or 11 RPCs.  Row by row, it takes more than 500.
+cmp_ok(rpcs_of($db, $load, reset => 'DELETE FROM invoice', enough => 12), '<=', 12, 'another table keeps the batches');
+
+$db->do(<<'SQL');
+CREATE TABLE balance (month int PRIMARY KEY, total int) PARTITION BY LIST (month);
+CREATE FUNCTION earlier(int) RETURNS int LANGUAGE plpgsql
+	AS 'BEGIN RETURN coalesce(max(total), 0) FROM balance WHERE month = $1 - 1; END'
+SQL
+$db->do("CREATE TABLE balance$_ PARTITION OF balance FOR VALUES IN ($_);"
+	. " SELECT htable_move('balance$_', 'hbase', '@{[ $t->table(qq{balance$_}) ]}')") for 1 .. 3;
+$db->do('INSERT INTO balance VALUES (1, 10)');
+is(outcome($db, 'INSERT INTO balance SELECT g, earlier(g) + 10 FROM generate_series(2, 3) g ON CONFLICT DO NOTHING;'
+	. ' SELECT total FROM balance'), '10; 20; 30', 'a function may read one partition after the other');
 
 $t->finish;
 done_testing();
