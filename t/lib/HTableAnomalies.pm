@@ -56,6 +56,7 @@ sub _undone
 }
 
 sub _cut { return { %{ $_[0] }, cut => 1 } }
+sub _inside { return { %{ $_[0] }, database => 'd' } }
 sub _set { return { do => 'update', set => {@_} } }
 sub _add { return { do => 'update', add => { n => $_[0] } } }
 sub _insert { return { do => 'insert', row => _row($_[0]) } }
@@ -83,6 +84,12 @@ sub _cases
 		[ $lost, 'an old value after COMMIT', _commit(10, 20, $new), _read(21, 22, _row(1)) ],
 		[ $lost, 'an old value after the new one', _commit(10, 20, $new), _read(11, 12, $changed),
 			_read(13, 14, _row(1)) ],
+		[ '', 'an old value in a snapshot after an outsider has seen the new one', _inside(_commit(10, 20, $new)),
+			_read(11, 12, $changed), _inside(_read(13, 14, _row(1))) ],
+		[ $lost, 'an old value in a snapshot after another has shown the new one', _inside(_commit(10, 20, $new)),
+			_inside(_read(11, 12, $changed)), _inside(_read(13, 14, _row(1))) ],
+		[ $lost, 'an old value in a snapshot after COMMIT', _inside(_commit(10, 20, $new)), _read(11, 12, $changed),
+			_inside(_read(21, 22, _row(1))) ],
 		[ $lost, 'a new value before COMMIT', _block(20, 21, _commit(10, 11, $new)), _read(12, 13, $changed) ],
 		[ '', 'writes of different columns', _block(20, 21, _commit(10, 11, $new)), _commit(12, 13, _set(b => 'other')),
 			_read(30, 31, _row(1, a => 'new', b => 'other')) ],

@@ -14,6 +14,7 @@
 #	outcome		committed, aborted or unknown
 #	rows		if the outcome is unknown, that of each key: written, not written or unknown
 #	from, to	when its COMMIT, or its only statement, was sent and answered (ms)
+#	database	if it reads by snapshots ("mvcc"), the database whose COMMITs they hide until these end
 #	cut			true if a call to HBase was lost between these times
 #	statements	each with text, from, to, and optionally:
 #		values		the unique values that it tried to write
@@ -180,6 +181,22 @@ sub _reads
 		push @earlier, $statement;
 	}
 	return @reads;
+}
+
+# A COMMIT may send a row before it ends.  An outsider then sees the row, while a later snapshot in the writer's
+# database still does not.  Only such a read may take effect earlier: at the beginning of that COMMIT.
+sub _as_of_snapshot
+{
+	my ($read, $changes, $operations) = @_;
+	my $database = $read->{transaction}{database} // return $read;
+	my $is_inside = sub { ($_[0]{transaction}{database} // '') eq $database };
+	my $from = $read->{from};
+	for my $hidden (grep { $_->{writes} && $_->{from} < $read->{from} && $read->{from} < $_->{to} } @$changes)
+	{
+		$from = min($from, $hidden->{from}) if $is_inside->($hidden)
+			&& any { !$is_inside->($_) && $hidden->{from} < $_->{to} && $_->{from} < $read->{to} } @$operations;
+	}
+	return { %$read, from => $from };
 }
 
 # ---- the search ----
@@ -409,8 +426,10 @@ sub anomalies
 	for my $key (sort keys %{ { %changes, %reads } })
 	{
 		my $changes = $changes{$key} // [];
-		my ($operation, @rows) = _first_impossible(@{ $reads{$key} // [] },
-			grep { $_->{fate} ne 'not written' } @$changes)
+		my @reads = @{ $reads{$key} // [] };
+		my @written = grep { $_->{fate} ne 'not written' } @$changes;
+		my $all = [ @reads, @written ];
+		my ($operation, @rows) = _first_impossible((map { _as_of_snapshot($_, \@written, $all) } @reads), @written)
 			or next;
 		push @first, [ $operation->{to}, _explain($operation, $changes, \%writers, @rows) ];
 	}
