@@ -54,16 +54,23 @@ WHERE class IN ('pg_trigger'::regclass, 'pg_constraint'::regclass) AND id <> 0
 SQL
 my $reads = 'SELECT count(*) FROM up, down, kind';
 
+# Waits until the standby has replayed all WAL.  The pruning of any page would cancel a query that runs meanwhile.
+sub catch_up
+{
+	my $lsn = $pg->value(q{SELECT pg_logical_emit_message(true, 'flushed', '')});
+	return eventually(sub { $standby->value("SELECT pg_last_wal_replay_lsn() >= '$lsn'") });
+}
+
 for my $change ('SELECT 1', "CALL htable_move_concurrently('t', 'hbase', '$name', true)",
 	q{SELECT htable_remove_parent('t')}, q{SELECT htable_move_back('t')},
 	"SELECT htable_move('t', 'hbase', '${name}_2')", q{SELECT htable_add_parent('t')})
 {
-	$_->do("BEGIN; $reads") for $reader, $report;
+	catch_up() or die "the standby lags\n";
+	$_->do("BEGIN; $reads") for $report, $reader;
 	$reader->do('SELECT FROM up FOR KEY SHARE');
 	is(state_of($db, $change), '', "beside readers of the related tables: $change");
 	is(keys_hold(), 'ok ok 23503 23503 23503 23503 23503 23503 ok', '... whose later writes obey all keys');
-	my $lsn = $pg->value('SELECT pg_current_wal_flush_lsn()');
-	ok(eventually(sub { $standby->value("SELECT pg_last_wal_replay_lsn() >= '$lsn'") }), '... the standby replays it');
+	ok(catch_up(), '... the standby replays it');
 	is(outcome($report, $reads), 2, '... and cancels no report');
 	$_->do('ROLLBACK') for $reader, $report;
 	is($pg->value($orphans), 0, '... and the catalogs keep nothing of the former keys');
