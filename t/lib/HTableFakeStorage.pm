@@ -11,8 +11,8 @@ use IPC::Open2 ();
 sub start
 {
 	my ($class, $directory, @tls) = @_;
-	my $pid = IPC::Open2::open2(my $out, my $in, '/usr/bin/python3', '-B',
-		dirname(__FILE__) . '/../../tools/fake_storage.py', "$directory", @tls);
+	my $tools = dirname(__FILE__) . '/../../tools';
+	my $pid = IPC::Open2::open2(my $out, my $in, "$tools/python", '-B', "$tools/fake_storage.py", "$directory", @tls);
 	chomp(my $port = readline $out // die "the fake storage does not start\n");
 	return bless { pid => $pid, in => $in, out => $out, address => "127.0.0.1:$port", tls => @tls ? 's' : '' }, $class;
 }

@@ -18,7 +18,8 @@ use constant REGION_KEYS => 10_000_000;
 sub new
 {
 	my ($class, $t, $name, $servers, $regions, @arguments) = @_;
-	my $pid = IPC::Open2::open2(my $out, my $in, 'python3', dirname(__FILE__) . '/../../tools/simulator.py',
+	my $tools = dirname(__FILE__) . '/../../tools';
+	my $pid = IPC::Open2::open2(my $out, my $in, "$tools/python", "$tools/simulator.py",
 		"--servers=$servers", "--regions=$regions", @arguments);
 	$in->autoflush(1);
 	chomp(my $address = readline($out) // die "the simulator did not start\n");

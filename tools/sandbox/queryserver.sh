@@ -18,11 +18,8 @@ queryserver_url() { echo "http://127.0.0.1:$(state_get queryserver_port)"; }
 
 queryserver_jar() { echo "$CACHE/phoenix-queryserver-$QUERYSERVER_VERSION.jar"; }
 
-# Prints the missing system packages.  Phoenix's Python driver needs gssapi, which pip would have to compile.
-queryserver_packages_missing() {
-    venv_packages_missing
-    /usr/bin/python3 -c 'import gssapi' 2>/dev/null || echo python3-gssapi
-}
+# Prints the missing system packages.  Phoenix's Python driver needs gssapi, which pip compiles.
+queryserver_packages_missing() { command -v krb5-config >/dev/null || echo libkrb5-dev; }
 
 queryserver_ensure() {
     mkdir -p "$CACHE" || die "cannot write in $CACHE"

@@ -226,25 +226,27 @@ suite_jars() {
     done
 }
 
-# suite_python TEST...: applications of SQLAlchemy and Django, on the open sandbox.
-suite_python() {
-    local needs=$ROOT/t/clients/requirements.txt begin=$SECONDS
-    PACKAGES_ALSO=python_packages_missing packages_ensure
+# suite_in_venv FILE TEST...: the tests with the Python packages of this requirements file, on the open sandbox.
+suite_in_venv() {
+    local needs=$ROOT/$1 begin=$SECONDS
     if (venv_ensure "$needs"); then
-        TEST_PYTHON=$(venv_python "$needs") tests_queue 1 "$@"
+        TEST_PYTHON=$(venv_python "$needs") tests_queue 1 "${@:2}"
     else
-        test_left python 0 1 $((SECONDS - begin))
+        test_left "$2" 0 1 $((SECONDS - begin))
     fi
 }
+
+# suite_python TEST...: applications of SQLAlchemy and Django.
+suite_python() { suite_in_venv t/clients/requirements.txt "$@"; }
 
 # pip builds in the source directory, so it gets a copy.
 suite_django() {
     local dir log=$LOGS/pip-django.log
-    PYTHONPATH=$ROOT/clients/django suite_python django_backend
+    PYTHONPATH=$ROOT/clients/django TEST_DJANGO_ENGINE=htable_django \
+        suite_in_venv t/clients/oldest-django-requirements.txt django_backend django_story
     dir=$(mktemp -d)
     cp -R "$ROOT/clients/django" "$dir/source"
-    if { /usr/bin/python3 -m venv --system-site-packages "$dir/venv" &&
-        "$dir/venv/bin/python" -m pip install "$dir/source" 'psycopg>=3.1.8'; } >"$log" 2>&1 9>&-; then
+    if venv_create "$dir/venv" "$log" "$dir/source" -r "$ROOT/t/clients/requirements.txt"; then
         TEST_PYTHON=$dir/venv/bin/python TEST_DJANGO_ENGINE=htable_django tests_queue 1 django_backend django_story
     else
         say "pip could not install clients/django; log: $log"
@@ -253,22 +255,8 @@ suite_django() {
     rm -rf "$dir"
 }
 
-python_packages_missing() {
-    /usr/bin/python3 -c 'import sqlalchemy' 2>/dev/null || echo python3-sqlalchemy
-    /usr/bin/python3 -c 'import psycopg2' 2>/dev/null || echo python3-psycopg2
-    venv_packages_missing
-}
-
-# suite_with_requirements NAME: t/full/NAME.pl with the Python packages that it needs, on the open sandbox.
-suite_with_requirements() {
-    local needs=$ROOT/t/full/$1-requirements.txt begin=$SECONDS
-    PACKAGES_ALSO=venv_packages_missing packages_ensure
-    if (venv_ensure "$needs"); then
-        TEST_PYTHON=$(venv_python "$needs") tests_queue 1 "full/$1"
-    else
-        test_left "full/$1" 0 1 $((SECONDS - begin))
-    fi
-}
+# suite_with_requirements NAME: t/full/NAME.pl with the Python packages that it needs.
+suite_with_requirements() { suite_in_venv "t/full/$1-requirements.txt" "full/$1"; }
 
 suite_fastavro() { suite_with_requirements fastavro; }
 
@@ -281,17 +269,14 @@ spark_avro_ensure() {
     local new log=$LOGS/maven-spark.log
     [ ! -d "$2" ] || return 0
     new=$(mktemp -d "$2.XXXXXX")
-    if ! mvn -B dependency:copy "-Dartifact=org.apache.spark:spark-avro_2.12:$1" "-DoutputDirectory=$new" >"$log" 2>&1 9>&-; then
+    if ! mvn -B dependency:copy "-Dartifact=org.apache.spark:spark-avro_2.13:$1" "-DoutputDirectory=$new" >"$log" 2>&1 9>&-; then
         rm -rf "$new"
         die "Maven could not fetch spark-avro ($(jars_reason "$log")); log: $log"
     fi
     mv -T "$new" "$2" 2>/dev/null || rm -rf "$new"
 }
 
-spark_packages_missing() {
-    command -v mvn >/dev/null || echo maven
-    venv_packages_missing
-}
+spark_packages_missing() { command -v mvn >/dev/null || echo maven; }
 
 suite_spark() {
     local needs=$ROOT/t/full/spark-requirements.txt begin=$SECONDS version
@@ -306,19 +291,11 @@ suite_spark() {
 
 JDBC_JAR=/usr/share/java/postgresql.jar
 
-scale_out_packages_missing() {
-    [ -e "$JDBC_JAR" ] || echo libpostgresql-jdbc-java
-    venv_packages_missing
-}
+scale_out_packages_missing() { [ -e "$JDBC_JAR" ] || echo libpostgresql-jdbc-java; }
 
 suite_scale_out() {
-    local needs=$ROOT/t/full/spark-requirements.txt begin=$SECONDS
     PACKAGES_ALSO=scale_out_packages_missing packages_ensure
-    if (venv_ensure "$needs"); then
-        TEST_PYTHON=$(venv_python "$needs") TEST_JDBC_JAR=$JDBC_JAR tests_queue 1 full/scale_out
-    else
-        test_left full/scale_out 0 1 $((SECONDS - begin))
-    fi
+    TEST_JDBC_JAR=$JDBC_JAR suite_in_venv t/full/spark-requirements.txt full/scale_out
 }
 
 # The scripts that are left out count conditions, disturb them by other programs, or expect partly written COMMITs.
@@ -366,7 +343,6 @@ suite_orm_indexes() {
 
 suite_application_keys() {
     local older=$ROOT/t/full/application_keys-older-requirements.txt
-    PACKAGES_ALSO=venv_packages_missing packages_ensure
     if (venv_ensure "$older"); then
         TEST_OLDER_PYTHON=$(venv_python "$older") suite_with_requirements application_keys
     else
@@ -395,7 +371,7 @@ suite_postgres_files() {
     PACKAGES_ALSO=postgres_files_packages_missing packages_ensure
     major=$(psql -XAtc "SELECT current_setting('server_version_num')::int / 10000" postgres)
     if source=$(pgsource_regress "$major"); then
-        PG_ABS_SRCDIR=$source tests_queue 1 full/postgres_files
+        PG_ABS_SRCDIR=$source suite_with_requirements postgres_files
     else
         test_left full/postgres_files 0 1 $((SECONDS - begin))
     fi
@@ -409,16 +385,13 @@ suite_isolation() {
     major=$(psql -XAtc "SELECT current_setting('server_version_num')::int / 10000" postgres)
     if source=$(pgsource_tests "$major" isolation); then
         PG_ABS_SRCDIR=$source ISOLATIONTESTER=$(dirname "$("$PG_CONFIG" --pgxs)")/../test/isolation/isolationtester \
-            tests_queue 1 full/isolation
+            suite_in_venv t/full/postgres_files-requirements.txt full/isolation
     else
         test_left full/isolation 0 1 $((SECONDS - begin))
     fi
 }
 
-postgres_files_packages_missing() {
-    /usr/bin/python3 -c 'import psycopg' 2>/dev/null || echo python3-psycopg
-    command -v bzip2 >/dev/null || echo bzip2
-}
+postgres_files_packages_missing() { command -v bzip2 >/dev/null || echo bzip2; }
 
 # suite_cluster NAME...: brings the cluster up, tests, and takes it down unless it was
 # up before or CLUSTER_STAYS is set.
@@ -484,7 +457,7 @@ suite_images() {
             PATH=$PATH:$CACHE/$tool/bin
         done
         actionlint "$ROOT"/.github/workflows/*.yml && echo "ok - actionlint accepts the workflows" &&
-            as_root env "PATH=$PATH:/usr/sbin" "HOME=$HOME" /usr/bin/python3 "$ROOT/.ci/images"
+            as_root env "PATH=$PATH:/usr/sbin" "HOME=$HOME" "$(python_provide)" "$ROOT/.ci/images"
     ) >"$log" 2>&1 || failed=1
     say "$(grep '^# The images' "$log")"
     test_left images "$(grep -c '^ok - ' "$log" || true)" "$failed" $((SECONDS - begin))

@@ -151,7 +151,7 @@ test_program() {
     read -ra timeout < <(test_timeout "$1")
     case $file in
         *.pl) exec "${timeout[@]}" perl -I t "$file" ;;
-        *.py) PYTHONDONTWRITEBYTECODE=1 exec "${timeout[@]}" "${TEST_PYTHON:-/usr/bin/python3}" "$file" ;;
+        *.py) PYTHONDONTWRITEBYTECODE=1 exec "${timeout[@]}" "${TEST_PYTHON:-$ROOT/tools/python}" "$file" ;;
         *.c)  exec "${timeout[@]}" "${UNIT_DIR:-build-unit/asan}/${1#unit/}" ;;
         *)    exec "${timeout[@]}" "$file" ;;
     esac
