@@ -7,8 +7,6 @@ phoenix.sql has declared the table.  URL is the query server's, such as
 http://127.0.0.1:8765.
 """
 
-from __future__ import annotations
-
 import sys
 
 import phoenixdb

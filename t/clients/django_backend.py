@@ -3,8 +3,6 @@
 Needs a sandbox, and the backend on Python's path; prints TAP.
 """
 
-from __future__ import annotations
-
 import itertools
 import os
 from collections.abc import Sequence

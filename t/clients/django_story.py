@@ -4,8 +4,6 @@ The pages, forms, admin and transactions of the application in t/clients/shop ar
 with both.  Needs a sandbox; prints TAP.
 """
 
-from __future__ import annotations
-
 import datetime
 import os
 import re
@@ -104,7 +102,7 @@ from django.test.utils import setup_test_environment  # noqa: E402
 
 from shop.models import Customer, Order  # noqa: E402
 
-WHEN = datetime.datetime(2024, 5, 17, 12, 30, tzinfo=datetime.timezone.utc)
+WHEN = datetime.datetime(2024, 5, 17, 12, 30, tzinfo=datetime.UTC)
 
 
 def turn_to(kind: str) -> None:

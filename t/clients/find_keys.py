@@ -5,7 +5,8 @@ Its argument names the database.  It prints a line with the result of each probe
 
 import io
 import sys
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 import django
 import pandas

@@ -4,8 +4,6 @@ The same steps run on both tables: commits, rollbacks, savepoints and failures.
 Needs a sandbox; prints TAP.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import sqlalchemy as sa

@@ -5,8 +5,6 @@ The search path says which of them a program uses, so that the program is the
 same for both.
 """
 
-from __future__ import annotations
-
 import os
 import traceback
 from collections.abc import Callable, Sequence

@@ -4,8 +4,6 @@ A library with members and loans: relations, queries, pages, bulk writes,
 versions of rows, and errors.  Needs a sandbox; prints TAP.
 """
 
-from __future__ import annotations
-
 import datetime
 
 import sqlalchemy as sa

@@ -10,8 +10,6 @@ occur.  It needs a sandbox, PG_ABS_SRCDIR (the directory src/test/isolation of P
 and ISOLATIONTESTER.  Names of specs as arguments are run in place of all.  It prints TAP.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess
@@ -41,7 +39,7 @@ HERE = Path(__file__).parent
 source = Path(os.environ.get("PG_ABS_SRCDIR", "."))
 
 # The lines that describe each permutation that differs, by spec and permutation.
-Differences = dict[str, dict[str, list[str]]]
+type Differences = dict[str, dict[str, list[str]]]
 
 
 def read_list(major: int, kind: str) -> Differences:

@@ -7,8 +7,6 @@ src/test/regress of PostgreSQL's source; names of files as arguments are run in 
 FILES.  Prints TAP.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -25,7 +25,7 @@ from grpc_tools import protoc
 CELLS_PER_SCHEMA = 6
 MAX_DEPTH = 3
 
-Cell = tuple[str, "str | None"]
+type Cell = tuple[str, str | None]
 
 
 def random_integer(bits: int, signed: bool = True) -> int:

@@ -10,7 +10,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
-from datetime import date, datetime, timedelta, timezone
+from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
 
 from pyspark.sql import SparkSession
@@ -28,7 +28,7 @@ def random_text() -> str:
 
 
 def random_time() -> datetime:
-    return datetime(1950, 1, 1, tzinfo=timezone.utc) + timedelta(milliseconds=random.randrange(10**13))
+    return datetime(1950, 1, 1, tzinfo=UTC) + timedelta(milliseconds=random.randrange(10**13))
 
 
 # For each Spark type: PostgreSQL's type, and a generator of random values.

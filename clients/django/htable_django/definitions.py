@@ -1,16 +1,13 @@
 """Parses the SQL that the views htable_foreign_keys and htable_indexes show."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
-from typing import Union
 
 # A quoted identifier, a string, a word, or any other character.  Quotes inside are doubled.
 TOKEN = re.compile(r""""(?:[^"]|"")*"|'(?:[^']|'')*'|[\w$]+|\S""")
 
 # A token, or the comma-separated members of a pair of parentheses.
-Item = Union[str, "list[list[Item]]"]
+type Item = str | list[list[Item]]
 
 
 @dataclass(frozen=True)

@@ -3,8 +3,6 @@
 Django's migrations search for these by their columns, and silently skip one that they do not find.
 """
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING, Any
 
@@ -21,7 +19,7 @@ if TYPE_CHECKING:
 else:
     Base = object
 
-Constraints = dict[str, dict[str, Any]]
+type Constraints = dict[str, dict[str, Any]]
 
 # Django finds a table in this way.  Its parameter is the table's name.
 TABLE = "(SELECT oid FROM pg_catalog.pg_class WHERE relname = %s AND pg_catalog.pg_table_is_visible(oid))"

@@ -3,8 +3,6 @@
 htable_move refuses a table with foreign keys or unique indexes unless the comment of django_migrations says so.
 """
 
-from __future__ import annotations
-
 from django.db.backends.base.base import BaseDatabaseWrapper
 
 MARKER = "htable_django"

@@ -1,7 +1,5 @@
 """models.py - customers and orders, in tables that Django does not manage."""
 
-from __future__ import annotations
-
 from django.core.exceptions import ValidationError
 from django.core.validators import RegexValidator
 from django.db import models

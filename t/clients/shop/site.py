@@ -1,7 +1,5 @@
 """site.py - the pages of the shop, its forms, and Django's admin for it."""
 
-from __future__ import annotations
-
 from django.contrib import admin
 from django.urls import path, reverse_lazy
 from django.views.generic import (

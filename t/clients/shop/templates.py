@@ -1,7 +1,5 @@
 """templates.py - the templates of the shop's pages, short enough to compare their output."""
 
-from __future__ import annotations
-
 TEMPLATES = {
     "shop/customer_list.html": "{% for c in object_list %}"
     "{{ c.code }}={{ c.name }};{% endfor %}"

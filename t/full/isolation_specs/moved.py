@@ -3,8 +3,6 @@
 A spec's setup runs once.  Its tables are then moved, and get their first rows back before each permutation.
 """
 
-from __future__ import annotations
-
 import re
 
 from regress.answers import Session

@@ -1,7 +1,5 @@
 """outputs.py - reads the output of isolationtester, and describes how two outputs differ."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 from dataclasses import dataclass

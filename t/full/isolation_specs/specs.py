@@ -4,8 +4,6 @@ Only the setup and teardown of a spec are changed, never its steps.  The event t
 regress/sides.sql turns each new table into a foreign one, with its primary key as the row key.
 """
 
-from __future__ import annotations
-
 import re
 
 from regress.sides import FOREIGN_KEY

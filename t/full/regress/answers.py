@@ -1,7 +1,5 @@
 """answers.py - a server's results for a statement, and the comparison of two such answers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -10,7 +8,7 @@ from psycopg import pq
 
 from regress.psqlfile import bare
 
-Row = tuple[str | None, ...]
+type Row = tuple[str | None, ...]
 
 # Matches the names of the key columns that were added to tables without a primary key.
 ADDED_KEY = re.compile("htkk*")

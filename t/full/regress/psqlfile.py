@@ -1,7 +1,5 @@
 """psqlfile.py - the statements of a file, as psql reads them."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ An event trigger (sides.sql) makes a foreign table of each local one that is cre
 handles the rest: statements that name a kind of relation, or that take all of its columns.
 """
 
-from __future__ import annotations
-
 import re
 
 from psycopg import pq
