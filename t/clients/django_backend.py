@@ -3,6 +3,7 @@
 Needs a sandbox, and the backend on Python's path; prints TAP.
 """
 
+import io
 import itertools
 import os
 from collections.abc import Sequence
@@ -120,6 +121,38 @@ def odd_tables(moved: Sequence[str], parents: bool) -> object:
     return describe(f"u.{ODD}"), describe(f't"{ODD}')
 
 
+def delete_actions(moved: Sequence[str], parents: bool) -> object:
+    """Returns the relations of a table with a key for each action, and the fields that inspectdb makes of them."""
+    reset()
+    assert run("""
+        CREATE TABLE "DELETE" (id int PRIMARY KEY);
+        CREATE TABLE child (id int PRIMARY KEY,
+            "CASCADE" int REFERENCES "DELETE",
+            updated int REFERENCES "DELETE" ON UPDATE CASCADE,
+            cascaded int REFERENCES "DELETE" ON UPDATE SET NULL ON DELETE CASCADE DEFERRABLE,
+            nulled int REFERENCES "DELETE" ON DELETE SET NULL,
+            restricted int REFERENCES "DELETE" ON DELETE RESTRICT)""") == "ok"
+    move(moved, parents)
+    text = io.StringIO()
+    call_command("inspectdb", "child", stdout=text)
+    return describe("child")[1], [line for line in text.getvalue().splitlines() if "models.ForeignKey(" in line]
+
+
+def database_cascade(moved: Sequence[str], parents: bool) -> list[str]:
+    """Changes a key to DB_CASCADE of Django 6.1 and back.  Returns the result of a DELETE after each step."""
+    reset()
+    key = ("id", models.BigIntegerField(primary_key=True))
+    state = migrate(ProjectState(), migrations.CreateModel("old", [key]),
+                    migrations.CreateModel("book", [(key[0], key[1].clone()), ("author", author("app.old"))]))
+    run("INSERT INTO app_old VALUES (1), (2); INSERT INTO app_book VALUES (1, 1), (2, 2)")
+    move(moved, parents)
+    found = []
+    for number, action in enumerate((models.DB_CASCADE, models.DO_NOTHING), 1):
+        state = migrate(state, migrations.AlterField("book", "author", models.ForeignKey("app.old", action)))
+        found.append(run(f"DELETE FROM app_old WHERE id = {number}"))
+    return found
+
+
 def comment() -> str:
     """Returns the comment of django_migrations, or an empty string."""
     with connection.cursor() as cursor:
@@ -173,7 +206,7 @@ def main() -> int:
                                   "own": {"ENGINE": "django.db.backends.postgresql", "NAME": DATABASE}},
                        INSTALLED_APPS=["django.contrib.contenttypes"])
     django.setup()
-    local, local_odd = story([], False), odd_tables([], False)
+    local, local_odd, local_actions = story([], False), odd_tables([], False), delete_actions([], False)
     check("without the extension, the migrations remove one constraint after the other",
           [local.count(state) for state in ("ok", "23503", "23505")], [18, 2, 5])
     drop_tables = (f"SELECT {SCHEMA}.htable_drop_table('hbase', table_name, true)"
@@ -187,6 +220,12 @@ def main() -> int:
             check(f"migrations after the move of {moved}, parents {parents}", story(moved, parents), local)
         for moved in ([f'"u.{ODD}"'], [f'"t""{ODD}"']):
             check(f"introspection after the move of {moved}, parents {parents}", odd_tables(moved, parents), local_odd)
+        for moved in (["child"], ['"DELETE"']):
+            check(f"ON DELETE after the move of {moved}, parents {parents}",
+                  delete_actions(moved, parents), local_actions)
+        if django.VERSION >= (6, 1):
+            check(f"migrations add and remove DB_CASCADE, parents {parents}",
+                  database_cascade(["app_old", "app_book"], parents), ["ok", "23503"])
     check_marker()
     reset()
     pairs.execute(DATABASE, drop_tables)

@@ -12,10 +12,11 @@ type Item = str | list[list[Item]]
 
 @dataclass(frozen=True)
 class ForeignKey:
-    """The columns of a foreign key, and those to which they refer."""
+    """The columns of a foreign key, those to which they refer, and its action as in pg_constraint.confdeltype."""
 
     columns: list[str]
     referenced_columns: list[str]
+    on_delete: str
 
 
 @dataclass(frozen=True)
@@ -58,9 +59,22 @@ def names(members: list[list[Item]]) -> list[str]:
 
 
 def parse_foreign_key(sql: str) -> ForeignKey:
-    """Parses "FOREIGN KEY (...) REFERENCES table(...) ..."."""
-    lists = [item for item in split(sql)[0] if isinstance(item, list)]
-    return ForeignKey(names(lists[0]), names(lists[1]))
+    """Parses "FOREIGN KEY (...) REFERENCES table(...) [ON UPDATE action] [ON DELETE action] ..."."""
+    items = split(sql)[0]
+    lists = [item for item in items if isinstance(item, list)]
+    # Names that are in upper case are quoted, so they are not taken for these key words.
+    match items[items.index("DELETE") + 1:] if "DELETE" in items else []:
+        case ["CASCADE", *_]:
+            on_delete = "c"
+        case ["RESTRICT", *_]:
+            on_delete = "r"
+        case ["SET", "NULL", *_]:
+            on_delete = "n"
+        case ["SET", "DEFAULT", *_]:
+            on_delete = "d"
+        case _:
+            on_delete = "a"
+    return ForeignKey(names(lists[0]), names(lists[1]), on_delete)
 
 
 def parse_index(sql: str) -> Index:

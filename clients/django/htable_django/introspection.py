@@ -6,6 +6,7 @@ Django's migrations search for these by their columns, and silently skip one tha
 import json
 from typing import TYPE_CHECKING, Any
 
+import django
 from django.db import connections
 from django.db.backends.utils import CursorWrapper
 from django.db.migrations.recorder import MigrationRecorder
@@ -41,19 +42,21 @@ def find_view(cursor: CursorWrapper, name: str) -> str | None:
     return None if row is None else f"{row[0].replace('%', '%%')}.{name}"
 
 
-def foreign_keys(cursor: CursorWrapper, table_name: str) -> Constraints:
-    """Returns the table's foreign keys that have either end in HBase."""
+def read_foreign_keys(cursor: CursorWrapper, table_name: str) -> list[tuple[str, str, definitions.ForeignKey]]:
+    """Returns the name, referenced table and definition of the table's foreign keys that have either end in HBase."""
     view = find_view(cursor, "htable_foreign_keys")
     if view is None:
-        return {}
+        return []
     cursor.execute(f"""
         SELECT key_name, relname, definition FROM {view} JOIN pg_catalog.pg_class ON oid = referenced_table
         WHERE referring_table = {TABLE}""", [table_name])
-    found = {}
-    for name, referenced_table, sql in cursor.fetchall():
-        key = definitions.parse_foreign_key(sql)
-        found[name] = constraint(key.columns, foreign_key=(referenced_table, key.referenced_columns[0]))
-    return found
+    return [(name, referenced, definitions.parse_foreign_key(sql)) for name, referenced, sql in cursor.fetchall()]
+
+
+def foreign_keys(cursor: CursorWrapper, table_name: str) -> Constraints:
+    """Returns those keys as constraints."""
+    return {name: constraint(key.columns, foreign_key=(referenced, key.referenced_columns[0]))
+            for name, referenced, key in read_foreign_keys(cursor, table_name)}
 
 
 def indexes(cursor: CursorWrapper, table_name: str) -> Constraints:
@@ -107,11 +110,16 @@ class IntrospectionMixin(Base):  # type: ignore[misc]
         return {**row_key(cursor, table_name), **indexes(cursor, table_name), **foreign_keys(cursor, table_name),
                 **super().get_constraints(cursor, table_name)}
 
-    def get_relations(self, cursor: CursorWrapper, table_name: str) -> dict[str, tuple[str, str]]:
-        """Returns the referenced column and table for the first column of each foreign key."""
-        keys = foreign_keys(cursor, table_name).values()
-        return {**{key["columns"][0]: key["foreign_key"][::-1] for key in keys},
-                **super().get_relations(cursor, table_name)}
+    def get_relations(self, cursor: CursorWrapper, table_name: str) -> dict[str, tuple[Any, ...]]:
+        """Returns the referenced column and table for the first column of each foreign key.
+
+        From Django 6.1 on, the action of ON DELETE follows them.
+        """
+        relations = {}
+        for _, referenced, key in read_foreign_keys(cursor, table_name):
+            action = [self.on_delete_types.get(key.on_delete)] if django.VERSION >= (6, 1) else []
+            relations[key.columns[0]] = (key.referenced_columns[0], referenced, *action)
+        return {**relations, **super().get_relations(cursor, table_name)}
 
 
 def mark_database(using: str, plan: object = None, **_: Any) -> None:
