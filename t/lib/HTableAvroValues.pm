@@ -128,6 +128,9 @@ sub decimal_type
 	return named($type, $around);
 }
 
+# The sizes of a fixed without a logical type, in bytes.
+our @FIXED_SIZES = (0, 1, 16);
+
 sub fixed_type
 {
 	my ($around, $size, $column, $make, @logical) = @_;
@@ -162,7 +165,7 @@ my @SCALARS = (
 	sub {
 		integer_type('long', 'time without time zone', 0, 86399999999, sub { "interval '$_[0] us'" }, 'time-micros');
 	},
-	sub { my $size = pick(0, 1, 16); fixed_type($_[0], $size, 'bytea', sub { random_bytes($size) }) },
+	sub { my $size = pick(@FIXED_SIZES); fixed_type($_[0], $size, 'bytea', sub { random_bytes($size) }) },
 	sub { fixed_type($_[0], 12, 'interval', \&random_duration, logicalType => 'duration') },
 	sub {
 		fixed_type($_[0], 16, 'uuid', sub { my $hex = random_hex(16); ($hex, "'$hex'::uuid") }, logicalType => 'uuid');
