@@ -71,6 +71,7 @@ unprivileged_copy() {
         used=${used#"$CACHE"/}
         [ -e "$cache/${used%%/*}" ] || cp -aH "$CACHE/${used%%/*}" "$cache"
     done
+    PATH=$(unprivileged_path) venv_copy "$ROOT/tools/lint-requirements.txt" "$cache"
     chown -hR "$UNPRIVILEGED_USER:" "$UNPRIVILEGED_HOME"
     # tools/lint asks git for the files that are not ignored.  The checkout's .git may refer to other directories.
     if [ -e "$ROOT/.git" ]; then unprivileged_run git init -q; fi
