@@ -10,6 +10,7 @@
 
 #include "fdw/core/codec/codec.h"
 
+#include "catalog/partition.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_trigger.h"
 #include "utils/lsyscache.h"
@@ -530,5 +531,14 @@ extern void htable_row_keep_marker_versions(const HtableMapping *mapping, rc_row
 
 /* Returns the timestamp before which cells belong to an expired earlier row with this key, or 0 if no cell does. */
 extern int64 htable_row_since(const HtableMapping *mapping, const rc_row *row);
+
+/* Returns the topmost table of which this is a partition, or else the table itself. */
+static inline Oid
+htable_partition_root(Oid relid)
+{
+	List	   *ancestors = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
+
+	return ancestors != NIL ? llast_oid(ancestors) : relid;
+}
 
 #endif							/* HTABLE_TABLE_H */

@@ -135,7 +135,7 @@ extern void htable_run_deferred_key_checks(const char *id);
 extern void htable_drop_key(const HtableForeignKey *key);
 
 /* Call before a statement with a data-modifying WITH runs. */
-extern void htable_keys_note_modifying_cte(CommandId command);
+extern void htable_keys_note_modifying_cte(const PlannedStmt *statement, CommandId command);
 
 extern void htable_keys_before_commit(bool is_prepare);
 

@@ -7,7 +7,6 @@
 #include "fdw/read/scan/scan.h"
 
 #include "access/xact.h"
-#include "catalog/partition.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -23,7 +22,7 @@ typedef struct BufferedInsert
 
 static dlist_head buffered_inserts = DLIST_STATIC_INIT(buffered_inserts);
 
-/* Maps the OIDs of foreign tables to the greatest command ID with which a query of this transaction has used them. */
+/* Maps foreign and partitioned tables to the greatest command ID with which this transaction has used them. */
 static keymap_hash *last_uses = NULL;
 static CommandId last_use_of_any = FirstCommandId;
 
@@ -48,14 +47,6 @@ shows_table_of(Oid relid, const HtableMapping *mapping)
 		 strcmp(htable_hbase_table_of(relid), mapping->table_name) == 0);
 }
 
-static Oid
-partition_root(Oid relid)
-{
-	List	   *ancestors = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
-
-	return ancestors != NIL ? llast_oid(ancestors) : relid;
-}
-
 /*
  * A partition's INSERT begins only after the functions of its first row have run.  One that has used a sibling then may
  * use this partition for a later row.
@@ -75,7 +66,7 @@ was_used_by_function(const HtableMapping *mapping)
 		Oid			used = *(const Oid *) use->key.data;
 
 		if (DatumGetCommandId(use->value) > own &&
-			(shows_table_of(used, mapping) || partition_root(used) == partition_root(mapping->relid)))
+			(shows_table_of(used, mapping) || htable_partition_root(used) == htable_partition_root(mapping->relid)))
 			return true;
 	}
 	return false;
@@ -147,7 +138,7 @@ htable_end_batches_before_query(const PlannedStmt *statement, CommandId command)
 		rc_bytes	key = htable_bytes_view(&table->relid, sizeof(Oid));
 		HtableKeyEntry *use;
 
-		if (table->relkind != RELKIND_FOREIGN_TABLE)
+		if (table->relkind != RELKIND_FOREIGN_TABLE && table->relkind != RELKIND_PARTITIONED_TABLE)
 			continue;
 		(void) htable_keymap_add(&last_uses, TopTransactionContext, key, 0);
 		use = keymap_lookup(last_uses, key);

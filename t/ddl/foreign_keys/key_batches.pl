@@ -152,6 +152,8 @@ $db->do('INSERT INTO node VALUES (103), (104), (105); INSERT INTO edge VALUES (1
 $db->do('INSERT INTO weight VALUES (105, 102), (105, 103)');
 is(outcome($db, 'WITH e AS (UPDATE edge SET b = b + 1 WHERE a = 105) UPDATE node SET id = 7 WHERE id = 101'),
 	'SQLSTATE 23505', 'a cascade into a table does not let its WITH merge two parents');
+is(outcome($db, 'WITH n AS (UPDATE node SET id = id + 100 RETURNING id) SELECT FROM n; TABLE weight'),
+	'201,202; 205,202; 205,203', '... but a WITH that writes another table is cascaded');
 
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);

@@ -74,8 +74,8 @@ CREATE TABLE balance (month int PRIMARY KEY, total int) PARTITION BY LIST (month
 CREATE FUNCTION earlier(int) RETURNS int LANGUAGE plpgsql
 	AS 'BEGIN RETURN coalesce(max(total), 0) FROM balance WHERE month = $1 - 1; END'
 SQL
-$db->do("CREATE TABLE balance$_ PARTITION OF balance FOR VALUES IN ($_);"
-	. " SELECT htable_move('balance$_', 'hbase', '@{[ $t->table(qq{balance$_}) ]}')") for 1 .. 3;
+$db->do("CREATE TABLE balance$_ PARTITION OF balance FOR VALUES IN ($_)") for 1 .. 3;
+$db->do("SELECT htable_move('balance$_', 'hbase', '@{[ $t->table(qq{balance$_}) ]}')") for 2, 3;
 $db->do('INSERT INTO balance VALUES (1, 10)');
 is(outcome($db, 'INSERT INTO balance SELECT g, earlier(g) + 10 FROM generate_series(2, 3) g ON CONFLICT DO NOTHING;'
 	. ' SELECT total FROM balance'), '10; 20; 30', 'a function may read one partition after the other');
