@@ -56,6 +56,10 @@ for my $taken ("($poll LIMIT 3 FOR UPDATE SKIP LOCKED)", "(SELECT * FROM ($poll 
 	is($db->do("WITH c AS (SELECT id FROM job WHERE id IN $taken) UPDATE job SET is_taken = true FROM c"
 		. ' WHERE job.id = c.id'), 3, "... also inside a WITH: $taken");
 }
+is($db->do("UPDATE job SET is_taken = true FROM (SELECT id, row_number() OVER () FROM ($poll LIMIT 3 FOR UPDATE) p) q"
+	. ' WHERE job.id = q.id'), 3, '... or below another subquery');
+unlike(plan_of($db, 'DELETE FROM job WHERE id IN (SELECT id FROM job WHERE random() < 0.3 LIMIT 3)', 'COSTS OFF'),
+	qr/Nested Loop Semi Join/, 'a volatile subquery with a LIMIT is not repeated');
 
 my $join = 'SELECT m.place FROM message m JOIN author a ON a.id = m.author WHERE room = 0';
 my $page = 'ORDER BY m.place DESC LIMIT 5';
