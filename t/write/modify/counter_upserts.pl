@@ -54,6 +54,8 @@ for my $switch (qw(on off))
 		'the statement may read the table');
 	is(join(' ', map { $add->('big', $_) } 9223372036854775806, 2, 1), '9223372036854775806 SQLSTATE 22003 '
 		. '9223372036854775807', 'an overflow is an error, and changes nothing');
+	is(outcome($db, daily("VALUES ($k, 'beside', 1), ($k, 'big', 1)"))
+		. outcome($db, "SELECT n FROM daily WHERE k = $k AND q = 'beside'"), 'SQLSTATE 22003', '... nor creates one');
 	is(outcome($db, daily("VALUES ($k, 'x', 1), ($k, 'y', 1), ($k, 'x', 1)")) . ' ' . $add->('x', 0),
 		'SQLSTATE 21000 0', 'so is a counter that is named twice');
 
