@@ -14,6 +14,7 @@
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
 #include "commands/defrem.h"
+#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/inval.h"
 
@@ -212,6 +213,9 @@ like_would_omit_indexes(const RangeVar *source)
 	bool		omits;
 	ListCell   *lc;
 
+	/* LIKE takes the same lock. */
+	if (htable_is_hbase_foreign_table(relid))
+		LockRelationOid(relid, AccessShareLock);
 	if (!htable_is_hbase_foreign_table(relid))
 		return false;
 	omits = !is_parent && (mapping = htable_mapping_try(relid)) != NULL && htable_key_constraint_name(mapping) != NULL;
