@@ -15,10 +15,10 @@ use constant { ROWS => 20_000, USERS => 500, BYTES_OF_ROW => 250, BYTES_OF_RESPO
 
 my $t = HTableTest->begin('key_filters');
 my $db = $t->connect;
-my ($events, $others) = map { $t->table($_) } qw(events others);
+my ($events, $others, $sparse) = map { $t->table($_) } qw(events others sparse);
 $db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0',
 	qq{SELECT htable_create_table('hbase', '$events', '{"e": {"versions": 3}}')},
-	qq{SELECT htable_create_table('hbase', '$others', '{"e": {}, "g": {}}')};
+	map {qq{SELECT htable_create_table('hbase', '$_', '{"e": {}, "g": {}}')}} $others, $sparse;
 
 my $key = q{at int8 OPTIONS (column ':key', encoding 'binary', unsigned 'true', length '7') NOT NULL,}
 	. q{ usr text OPTIONS (column ':key') COLLATE "C" NOT NULL};
@@ -134,6 +134,15 @@ cmp_ok(counted(q{SELECT page FROM dated WHERE usr = 'u7' AND ts < 1000 FOR UPDAT
 	'a past time window still skips files');
 unlike(plan_of($db, q{SELECT n FROM far WHERE page || '' = 'x' AND n + 0 = 1 ORDER BY at DESC LIMIT 1000}),
 	qr/Sort Key/, 'a descending page is not sorted because few matches are expected');
+
+$db->do($_) for "CREATE FOREIGN TABLE sparse ($key, page text, tags int[] OPTIONS (column 'g:tags',"
+	. " encoding 'postgres')) SERVER hbase OPTIONS (table_name '$sparse', family 'e')",
+	q{INSERT INTO sparse SELECT at, usr, page, CASE WHEN n % 100 = 7 THEN ARRAY[n] END FROM near WHERE n <= 5000},
+	'ANALYZE sparse';
+cmp_ok(counted(q{UPDATE sparse SET page = 'x' WHERE usr = 'u7' AND tags = '{7}'}, 'Rows Examined'), '<', 500,
+	'an UPDATE still finds its rows by a sparse column');
+cmp_ok(counted(q{SELECT page FROM generate_series(1, 1000) i JOIN far ON at = i WHERE usr LIKE 'u7%'}, 'Rows Examined'),
+	'<', ROWS / 4, 'a join still looks its keys up');
 
 # ---- where there is no filter ----
 
