@@ -195,15 +195,22 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 	for (int field = 0; field < npresent && index->n > 0; field++)
 	{
 		int		   *guess = &index->guesses[hash_ends_of_name(present[field]) & index->mask];
-		bool		is_guessed = *guess >= 0 && rc_bytes_equal(present[field], wanted[*guess].name);
-		uint32		hash = is_guessed ? 0 : hash_folded_name(present[field]);
-		int			group = is_guessed ? *guess : *find_hash_slot_for_name(index, present[field], hash);
 		bool		is_exact = false;
+		uint32		hash;
+		int			group;
 		int			rival;
 
+		/* A guess is the only name of its group. */
+		if (likely(*guess >= 0 && rc_bytes_equal(present[field], wanted[*guess].name)))
+		{
+			map_column_to_field(index, sources, *guess, field);
+			continue;
+		}
+		hash = hash_folded_name(present[field]);
+		group = *find_hash_slot_for_name(index, present[field], hash);
 		for (int i = group; i >= 0; i = wanted[i].next)
 		{
-			if (!is_guessed && !rc_bytes_equal(present[field], wanted[i].name))
+			if (!rc_bytes_equal(present[field], wanted[i].name))
 				continue;
 			map_column_to_field(index, sources, i, field);
 			is_exact = true;

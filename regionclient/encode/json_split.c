@@ -8,6 +8,9 @@
 #include "regionclient/encode.h"
 
 #include <ctype.h>
+#include <endian.h>
+
+#define IN_EACH_BYTE(c)	((c) * UINT64_C(0x0101010101010101))
 
 static inline uint8_t
 peek(const uint8_t *at, const uint8_t *end)
@@ -28,7 +31,7 @@ skip_digits(const uint8_t *at, const uint8_t *end)
 {
 	const uint8_t *from = at;
 
-	while (isdigit(peek(at, end)))
+	while (at < end && *at >= '0' && *at <= '9')
 		at++;
 	return at > from ? at : NULL;
 }
@@ -67,16 +70,36 @@ skip_word(const uint8_t *at, const uint8_t *end, rc_json_parts *parts)
 	return NULL;
 }
 
+/*
+ * Skips to the next quote, backslash or control character.  Flipping bit 1 moves the quote beside the control
+ * characters, so that one comparison finds both.  A subtraction compares eight bytes at once: the lowest byte that
+ * borrows is a match, and only the bytes above it can be wrong.
+ */
+static inline const uint8_t *
+skip_plain_characters(const uint8_t *at, const uint8_t *end)
+{
+	for (uint64_t word; end - at >= (ptrdiff_t) sizeof(word); at += sizeof(word))
+	{
+		uint64_t	borrows;
+
+		memcpy(&word, at, sizeof(word));
+		word = le64toh(word);
+		borrows = ((word ^ IN_EACH_BYTE(2)) - IN_EACH_BYTE(' ' + 1)) | ((word ^ IN_EACH_BYTE('\\')) - IN_EACH_BYTE(1));
+		if ((borrows &= ~word & IN_EACH_BYTE(0x80)) != 0)
+			return at + __builtin_ctzll(borrows) / 8;
+	}
+	while (at < end && (*at ^ 2) > ' ' && *at != '\\')
+		at++;
+	return at;
+}
+
 /* Skips a string, from after its opening quote. */
 static inline const uint8_t *
 skip_string(const uint8_t *at, const uint8_t *end, rc_json_parts *parts)
 {
 	for (;; at++)
 	{
-		/* Flipping bit 1 moves the quote beside the control characters, so that one comparison finds both. */
-		while (at < end && (*at ^ 2) > ' ' && *at != '\\')
-			at++;
-		if (peek(at, end) != '\\')
+		if (peek(at = skip_plain_characters(at, end), end) != '\\')
 			return peek(at, end) == '"' ? at + 1 : NULL;
 		parts->has_escapes = true;
 		if (peek(++at, end) == '\0' || strchr("\"\\/bfnrtu", *at) == NULL)
