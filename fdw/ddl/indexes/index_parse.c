@@ -14,7 +14,6 @@
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
 #include "commands/defrem.h"
-#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/inval.h"
 
@@ -203,19 +202,20 @@ parse_create_table(HtableIndexCommand *command, const CreateForeignTableStmt *or
 		command->builds = NIL;
 }
 
-/* A parent shows the row key and the indexes that are not unique, and PostgreSQL copies these. */
+/*
+ * A parent shows the row key and the indexes that are not unique, and PostgreSQL copies these.  The lock is the one
+ * that LIKE takes next; it waits for a move.
+ */
 static bool
 like_would_omit_indexes(const RangeVar *source)
 {
+	Oid			named = RangeVarGetRelid(source, AccessShareLock, true);
 	Oid			relid = current_relation_named(source);
-	bool		is_parent = relid != RangeVarGetRelid(source, NoLock, true);
+	bool		is_parent = relid != named;
 	const HtableMapping *mapping;
 	bool		omits;
 	ListCell   *lc;
 
-	/* LIKE takes the same lock. */
-	if (htable_is_hbase_foreign_table(relid))
-		LockRelationOid(relid, AccessShareLock);
 	if (!htable_is_hbase_foreign_table(relid))
 		return false;
 	omits = !is_parent && (mapping = htable_mapping_try(relid)) != NULL && htable_key_constraint_name(mapping) != NULL;
@@ -238,8 +238,8 @@ refuse_uncopied_indexes(const CreateStmt *stmt)
 		const TableLikeClause *like = lfirst(lc);
 
 		if (IsA(like, TableLikeClause) && (like->options & CREATE_TABLE_LIKE_INDEXES) &&
-			like_would_omit_indexes(like->relation) &&
-			!OidIsValid(get_relname_relid(new->relname, RangeVarGetCreationNamespace(new))))
+			!OidIsValid(get_relname_relid(new->relname, RangeVarGetCreationNamespace(new))) &&
+			like_would_omit_indexes(like->relation))
 			ereport(is_temporary ? WARNING : ERROR,
 					(errcode(is_temporary ? ERRCODE_WARNING : ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot copy the keys and indexes that table \"%s\" has in HBase", like->relation->relname),

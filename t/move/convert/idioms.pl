@@ -215,6 +215,20 @@ subtest 'LIKE loses no key or index silently' => sub {
 	$db->do('DROP INDEX model_n_idx');
 	like($tried->('TABLE copy (LIKE model INCLUDING ALL); INSERT INTO copy VALUES (1), (1)'), qr/\A23505 /,
 		'a parent that shows all its keys is copied with them');
+
+	my $other = $t->connect;
+	my $copied_beside = sub {
+		my ($source, $before, $meanwhile) = @_;
+		$other->do("BEGIN; $before");
+		$db->do("CREATE TABLE copy_of_$source (LIKE $source INCLUDING ALL)", { pg_async => DBD::Pg::PG_ASYNC() });
+		wait_for(60, sub { value($other, "SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
+		return state_of($other, "$meanwhile; COMMIT") . (eval { $db->pg_result; '' } // $db->state);
+	};
+	is($copied_beside->('model', 'LOCK TABLE ONLY model', 'ALTER TABLE model ADD extra int'), '',
+		'LIKE does not deadlock with an ALTER TABLE of the parent');
+	$db->do('CREATE TABLE moving (id int PRIMARY KEY)');
+	is($copied_beside->('moving', move('moving'), 'SELECT'), '0A000', '... and is refused after waiting for a move');
+	$other->disconnect;
 };
 
 $db->do("DROP OWNED BY $_ CASCADE; DROP ROLE $_") for $owner, $user;
