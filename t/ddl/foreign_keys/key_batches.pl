@@ -154,6 +154,8 @@ is(outcome($db, 'WITH e AS (UPDATE edge SET b = b + 1 WHERE a = 105) UPDATE node
 	'SQLSTATE 23505', 'a cascade into a table does not let its WITH merge two parents');
 is(outcome($db, 'WITH n AS (UPDATE node SET id = id + 100 RETURNING id) SELECT FROM n; TABLE weight'),
 	'201,202; 205,202; 205,203', '... but a WITH that writes another table is cascaded');
+is(outcome($db, 'WITH e AS (INSERT INTO edge VALUES (203, 204)) UPDATE node SET id = id + 100 WHERE id < 203;'
+	. ' TABLE weight'), '205,203; 205,302; 301,302', '... and so is one that only inserts into that table');
 
 $db->do('BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE link');
 $other->do($refer);
