@@ -202,16 +202,12 @@ parse_create_table(HtableIndexCommand *command, const CreateForeignTableStmt *or
 		command->builds = NIL;
 }
 
-/*
- * A parent shows the row key and the indexes that are not unique, and PostgreSQL copies these.  The lock is the one
- * that LIKE takes next; it waits for a move.
- */
+/* A parent shows the row key and the indexes that are not unique, and PostgreSQL copies these. */
 static bool
 like_would_omit_indexes(const RangeVar *source)
 {
-	Oid			named = RangeVarGetRelid(source, AccessShareLock, true);
 	Oid			relid = current_relation_named(source);
-	bool		is_parent = relid != named;
+	bool		is_parent = relid != RangeVarGetRelid(source, NoLock, true);
 	const HtableMapping *mapping;
 	bool		omits;
 	ListCell   *lc;
@@ -237,9 +233,12 @@ refuse_uncopied_indexes(const CreateStmt *stmt)
 	{
 		const TableLikeClause *like = lfirst(lc);
 
-		if (IsA(like, TableLikeClause) && (like->options & CREATE_TABLE_LIKE_INDEXES) &&
-			!OidIsValid(get_relname_relid(new->relname, RangeVarGetCreationNamespace(new))) &&
-			like_would_omit_indexes(like->relation))
+		if (!IsA(like, TableLikeClause) ||
+			OidIsValid(get_relname_relid(new->relname, RangeVarGetCreationNamespace(new))))
+			continue;
+		/* Wait for a move.  PostgreSQL takes the same locks next, in this order. */
+		(void) RangeVarGetRelid(like->relation, AccessShareLock, true);
+		if ((like->options & CREATE_TABLE_LIKE_INDEXES) && like_would_omit_indexes(like->relation))
 			ereport(is_temporary ? WARNING : ERROR,
 					(errcode(is_temporary ? ERRCODE_WARNING : ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot copy the keys and indexes that table \"%s\" has in HBase", like->relation->relname),

@@ -218,16 +218,19 @@ subtest 'LIKE loses no key or index silently' => sub {
 
 	my $other = $t->connect;
 	my $copied_beside = sub {
-		my ($source, $before, $meanwhile) = @_;
+		my ($name, $elements, $before, $meanwhile) = @_;
 		$other->do("BEGIN; $before");
-		$db->do("CREATE TABLE copy_of_$source (LIKE $source INCLUDING ALL)", { pg_async => DBD::Pg::PG_ASYNC() });
+		$db->do("CREATE TABLE $name ($elements)", { pg_async => DBD::Pg::PG_ASYNC() });
 		wait_for(60, sub { value($other, "SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
 		return state_of($other, "$meanwhile; COMMIT") . (eval { $db->pg_result; '' } // $db->state);
 	};
-	is($copied_beside->('model', 'LOCK TABLE ONLY model', 'ALTER TABLE model ADD extra int'), '',
-		'LIKE does not deadlock with an ALTER TABLE of the parent');
-	$db->do('CREATE TABLE moving (id int PRIMARY KEY)');
-	is($copied_beside->('moving', move('moving'), 'SELECT'), '0A000', '... and is refused after waiting for a move');
+	is($copied_beside->('one', 'LIKE model INCLUDING ALL', 'LOCK TABLE ONLY model', 'ALTER TABLE model ADD extra int'),
+		'', 'LIKE does not deadlock with an ALTER TABLE of the parent');
+	$db->do('CREATE TABLE moving (k int PRIMARY KEY)');
+	is($copied_beside->('two', 'LIKE model, LIKE moving INCLUDING ALL', 'LOCK TABLE model', 'LOCK TABLE moving'),
+		'', '... and locks its sources in their order');
+	is($copied_beside->('late', 'LIKE moving INCLUDING ALL', move('moving'), 'SELECT'), '0A000',
+		'... and is refused after waiting for a move');
 	$other->disconnect;
 };
 
