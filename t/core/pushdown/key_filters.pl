@@ -92,6 +92,8 @@ $db->do(q{SET htable_fdw.keep_rows_limit = '1MB'});
 cmp_ok(counted(q{SELECT (SELECT max(page) FROM far WHERE usr = 'u7' AND n + 0 > i) FROM generate_series(1, 20) i},
 	'Rows Examined'), '<', 5 * ROWS, '... and keeps the matches of a table that would not fit');
 $db->do('RESET htable_fdw.keep_rows_limit');
+cmp_ok(counted(q{SELECT (SELECT max(page) FROM far WHERE usr = 'u' || i) FROM generate_series(1, 30) i},
+	'Rows Examined'), '<=', 5 * ROWS, '... and a filter that changes does not delay it');
 same(q{SELECT n FROM generate_series(1, 30) i JOIN {T} ON at BETWEEN 500 * i AND 500 * i + 40 AND usr = 'u' || i},
 	'a join reads for each outer value');
 $db->do(q{BEGIN; SET LOCAL max_parallel_workers_per_gather = 2; SET LOCAL parallel_setup_cost = 0;}
