@@ -195,6 +195,25 @@ key_ranges_from_conditions(HtableScanDesc *desc, HtableValues values)
 	return htable_pushdown_ranges(conds, desc->mapping, &values);
 }
 
+/* Narrows the ranges by a skip scan.  If that has searched the whole table, its predicates need no key filter. */
+static void
+skip_to_matching_keys(HtableScanDesc *desc, HtableRequest *request)
+{
+	List	   *skip = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
+	List	   *filtered = htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER);
+	bool		may_replace_filter = skip != NIL && filtered != NIL && desc->pending == NULL &&
+		htable_pushdown_is_all(request->ranges, desc->mapping) &&
+		bms_is_subset(htable_pushdown_parts(filtered), htable_pushdown_parts(list_nth(skip, HTABLE_SKIP_CONDS)));
+	bool		is_empty;
+
+	request->ranges = htable_skip_scan_key_ranges(desc, &request->values, request->ranges, &request->gave_up);
+	if (!may_replace_filter || request->gave_up)
+		return;
+	request->conds = list_copy_tail(request->conds, list_length(filtered));
+	request->sent_conds = list_copy_tail(request->sent_conds, list_length(filtered));
+	request->test = htable_filterplan_make(request->conds, desc->mapping, &request->values, &is_empty);
+}
+
 /*
  * Computes the request's key ranges and checks the read.  In a parallel scan, the leader has done both for all
  * processes.
@@ -226,7 +245,7 @@ compute_request_key_ranges(HtableScanDesc *desc, HtableRequest *request)
 	{
 		check_read_is_allowed(desc, request);
 		if (!is_given)
-			request->ranges = htable_skip_scan_key_ranges(desc, &request->values, request->ranges, &request->gave_up);
+			skip_to_matching_keys(desc, request);
 		if (!by_index)
 			htable_request_check_full_scan(desc, request);
 	}

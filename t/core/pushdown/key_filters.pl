@@ -8,17 +8,17 @@ use lib "$FindBin::RealBin/../../lib";
 
 use HTableTest;
 use HTableUtils qw(outcome plan_of plan_values);
-use List::Util qw(sum0);
+use List::Util qw(min sum0);
 use Test::More;
 
-use constant { ROWS => 20_000, USERS => 500, BYTES_OF_ROW => 250, BYTES_OF_RESPONSES => 1024 };
+use constant { ROWS => 20_000, USERS => 500, BYTES_OF_ROW => 250, BYTES_OF_RESPONSES => 1024, BYTES_OF_FILTER => 100 };
 
 my $t = HTableTest->begin('key_filters');
 my $db = $t->connect;
-my ($events, $others, $sparse) = map { $t->table($_) } qw(events others sparse);
+my ($events, $others, $sparse, $shards) = map { $t->table($_) } qw(events others sparse shards);
 $db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0',
 	qq{SELECT htable_create_table('hbase', '$events', '{"e": {"versions": 3}}')},
-	map {qq{SELECT htable_create_table('hbase', '$_', '{"e": {}, "g": {}}')}} $others, $sparse;
+	map {qq{SELECT htable_create_table('hbase', '$_', '{"e": {}, "g": {}}')}} $others, $sparse, $shards;
 
 my $key = q{at int8 OPTIONS (column ':key', encoding 'binary', unsigned 'true', length '7') NOT NULL,}
 	. q{ usr text OPTIONS (column ':key') COLLATE "C" NOT NULL};
@@ -151,6 +151,26 @@ cmp_ok(counted(q{SELECT page FROM generate_series(1, 1000) i JOIN far ON at = i 
 	'<', ROWS / 4, 'a join still looks its keys up');
 
 # ---- where there is no filter ----
+
+# Expensive rows make the planner try a skip scan in a small table.
+$db->do($_) for "CREATE FOREIGN TABLE shards ($key, n int) SERVER hbase OPTIONS (table_name '$shards', family 'e')",
+	'SET cpu_tuple_cost = 100; SET jit = off',
+	q{INSERT INTO shards SELECT i % 2, 'u' || i, i FROM generate_series(1, 5000) i};
+my $skipping = q{SELECT n FROM shards WHERE usr = 'u7'};
+my ($with_filter, $without) = map {
+	$db->do("SET htable_fdw.enable_key_filter = $_");
+	min map {
+		my $sent = 'SELECT sum(bytes_sent) FROM htable_stat_servers';
+		my $before = $db->selectrow_array($sent);
+		$db->do($skipping);
+		$db->selectrow_array($sent) - $before;
+	} 1 .. 3;
+} qw(on off);
+$db->do('RESET htable_fdw.enable_key_filter');
+like(plan_of($db, $skipping), qr/^(?=.*Skip Scan)(?=.*Key Filter)/s, 'a skip scan without statistics plans a filter');
+cmp_ok($with_filter - $without, '<', BYTES_OF_FILTER, '... but sends none if it has found all prefixes');
+is(outcome($db, $skipping), 7, '... and finds the row');
+$db->do('RESET cpu_tuple_cost; RESET jit');
 
 my $newest = "$search ORDER BY at DESC LIMIT 1";
 $db->do('SET enable_sort = off');
