@@ -23,8 +23,10 @@ assert_link_sources() {
 
 # assert_wrap_server BINDIR: replaces the program postgres with a script, so that the servers of tests run under
 # Valgrind, too.  pg_ctl passes -D first, and initdb does not.  server-logs.sh finds the reports.
+# glibc's loader compares a library's $ORIGIN by whole words, which Valgrind takes for an invalid read.
 assert_wrap_server() {
     mv "$1/postgres" "$1/postgres.bin"
+    printf '%s\n' '{' loader_origin Memcheck:Addr8 fun:strncmp fun:is_dst '}' >>"$1/../share/valgrind.supp"
     cat >"$1/postgres" <<'SCRIPT'
 #!/bin/sh
 if [ -z "${HTABLE_VALGRIND:-}" ] || [ "$1" != -D ]; then exec "$0.bin" "$@"; fi
