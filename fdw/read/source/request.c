@@ -195,7 +195,20 @@ key_ranges_from_conditions(HtableScanDesc *desc, HtableValues values)
 	return htable_pushdown_ranges(conds, desc->mapping, &values);
 }
 
-/* Narrows the ranges by a skip scan.  If that has searched the whole table, its predicates need no key filter. */
+static bool
+are_all_on_one_key_part(const List *conds)
+{
+	for (int i = 0; i < list_length(conds); i++)
+	{
+		const List *cond = list_nth(conds, i);
+
+		if (intVal(linitial(cond)) != HTABLE_COND_PART || !equal(lsecond(cond), lsecond((List *) linitial(conds))))
+			return false;
+	}
+	return true;
+}
+
+/* Narrows the ranges by a skip scan.  One that has searched the whole table for one key part needs no key filter. */
 static void
 skip_to_matching_keys(HtableScanDesc *desc, HtableRequest *request)
 {
@@ -203,7 +216,7 @@ skip_to_matching_keys(HtableScanDesc *desc, HtableRequest *request)
 	List	   *filtered = htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER);
 	bool		may_replace_filter = skip != NIL && filtered != NIL && desc->pending == NULL &&
 		htable_pushdown_is_all(request->ranges, desc->mapping) &&
-		bms_is_subset(htable_pushdown_parts(filtered), htable_pushdown_parts(list_nth(skip, HTABLE_SKIP_CONDS)));
+		are_all_on_one_key_part(list_concat_copy(filtered, list_nth(skip, HTABLE_SKIP_CONDS)));
 	bool		is_empty;
 
 	request->ranges = htable_skip_scan_key_ranges(desc, &request->values, request->ranges, &request->gave_up);

@@ -170,6 +170,9 @@ $db->do('RESET htable_fdw.enable_key_filter');
 like(plan_of($db, $skipping), qr/^(?=.*Skip Scan)(?=.*Key Filter)/s, 'a skip scan without statistics plans a filter');
 cmp_ok($with_filter - $without, '<', BYTES_OF_FILTER, '... but sends none if it has found all prefixes');
 is(outcome($db, $skipping), 7, '... and finds the row');
+$db->do(q{INSERT INTO shards SELECT i, 'v' || i, i FROM generate_series(2, 5000) i});
+$db->do('SET cpu_tuple_cost = 10');
+is(counted($skipping, 'Rows') - counted($skipping, 'Skip Probes'), 1, 'one that gives up keeps the filter');
 $db->do('RESET cpu_tuple_cost; RESET jit');
 
 my $newest = "$search ORDER BY at DESC LIMIT 1";
