@@ -232,11 +232,14 @@ refuse_uncopied_indexes(const CreateStmt *stmt)
 	foreach(lc, stmt->tableElts)
 	{
 		const TableLikeClause *like = lfirst(lc);
+		Oid			existing;
 
-		if (!IsA(like, TableLikeClause) ||
-			OidIsValid(get_relname_relid(new->relname, RangeVarGetCreationNamespace(new))))
+		if (!IsA(like, TableLikeClause))
 			continue;
-		/* Wait for a move.  PostgreSQL takes the same locks next, in this order. */
+		/* PostgreSQL next locks the schema and the sources, in this order.  A source's lock waits for a move. */
+		(void) RangeVarGetAndCheckCreationNamespace(copyObject(stmt->relation), NoLock, &existing);
+		if (OidIsValid(existing))
+			return;
 		(void) RangeVarGetRelid(like->relation, AccessShareLock, true);
 		if ((like->options & CREATE_TABLE_LIKE_INDEXES) && like_would_omit_indexes(like->relation))
 			ereport(is_temporary ? WARNING : ERROR,
@@ -418,7 +421,7 @@ only_shows_index(const IndexStmt *stmt)
 								 OidIsValid(htable_table_under_parent(RangeVarGetRelid(stmt->relation, NoLock, true))));
 }
 
-/* Changes and locks nothing. */
+/* Changes nothing, and takes only the locks of LIKE. */
 HtableIndexCommand
 htable_parse_index_command(const Node *stmt)
 {
