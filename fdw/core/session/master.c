@@ -60,7 +60,6 @@ rc_status
 htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *name, int timeout, void *answer,
 				  rc_error *err)
 {
-	rc_bytes	bytes = {(const uint8_t *) name, name ? strlen(name) : 0};
 	rc_host		results = htable_memory_host(CurrentMemoryContext);
 	rc_admin   *admin;
 	rc_status	status;
@@ -72,6 +71,7 @@ htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *na
 	rc_admin_set_result_host(admin, &results);
 	PG_TRY();
 	{
+		rc_bytes	bytes = {(const uint8_t *) name, name ? strlen(name) : 0};
 		int64		patience = 0;
 
 		while ((status = q(admin, bytes, answer, err)) == RC_INTERRUPTED)
@@ -202,7 +202,6 @@ void
 htable_master_change(HtableConnection *connection, const char *table_name,
 					 const HtableTableChange *change, void *what, volatile bool *has_begun)
 {
-	rc_bytes	bytes = {(const uint8_t *) table_name, strlen(table_name)};
 	volatile rc_stage stage = RC_STAGE_UNTOUCHED;
 	rc_admin   *admin;
 	rc_error	err;
@@ -215,6 +214,7 @@ htable_master_change(HtableConnection *connection, const char *table_name,
 		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
+		rc_bytes	bytes = {(const uint8_t *) table_name, strlen(table_name)};
 		rc_stage	now = RC_STAGE_UNTOUCHED;
 
 		do
