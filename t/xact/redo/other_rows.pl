@@ -113,6 +113,8 @@ is(state_of($other, 'SELECT * FROM plain WHERE id = 2020'), 'HV000', 'an unsent 
 is(state_of($other, join '; ', 'BEGIN', (map {"INSERT INTO plain VALUES ($_)"} -3030 .. -3001), 'ROLLBACK'), '',
 	'... but ascending INSERTs below it pass');
 $t->htool(join "\t", 'attribute', $t->table('plain'), TIMESTAMP_LIMIT, 10**9);
+# A statement that waits for an attempt of the worker gets its error, though it may have begun before the change.
+eventually(sub { state_of($other, 'SELECT FROM plain WHERE id = 2020') eq '' });
 is(outcome($other, 'SELECT note FROM plain WHERE id = 2020'), 1, '... until it can be written');
 
 $pg->finish;
