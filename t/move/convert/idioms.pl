@@ -231,6 +231,9 @@ subtest 'LIKE loses no key or index silently' => sub {
 		'', '... and locks its sources in their order');
 	is($copied_beside->('late', 'LIKE moving INCLUDING ALL', move('moving'), 'SELECT'), '0A000',
 		'... and is refused after waiting for a move');
+	$db->do('CREATE SCHEMA doomed; CREATE TABLE source (k int)');
+	is($copied_beside->('doomed.copy', 'LIKE source INCLUDING ALL', 'DROP SCHEMA doomed', 'DROP TABLE source'), '3F000',
+		'... and waits for its schema before it locks a source');
 	$other->disconnect;
 };
 
