@@ -214,7 +214,7 @@ htable_master_change(HtableConnection *connection, const char *table_name,
 		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
-		rc_bytes	bytes = {(const uint8_t *) table_name, strlen(table_name)};
+		rc_bytes	bytes = htable_text_bytes(table_name);
 		rc_stage	now = RC_STAGE_UNTOUCHED;
 
 		do

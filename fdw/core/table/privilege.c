@@ -138,7 +138,7 @@ may_select_via_table_or_ancestor(Oid relid, const char *name)
 
 	if (role_may_select_column(relid, name))
 		return true;
-	foreach(lc, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL)
+	foreach(lc, htable_partition_ancestors(relid))
 	{
 		if (role_may_select_column(lfirst_oid(lc), name))
 			return true;

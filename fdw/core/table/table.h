@@ -532,11 +532,18 @@ extern void htable_row_keep_marker_versions(const HtableMapping *mapping, rc_row
 /* Returns the timestamp before which cells belong to an expired earlier row with this key, or 0 if no cell does. */
 extern int64 htable_row_since(const HtableMapping *mapping, const rc_row *row);
 
+/* Returns the tables of which this is a partition, the nearest first.  Parents by plain inheritance do not count. */
+static inline List *
+htable_partition_ancestors(Oid relid)
+{
+	return get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
+}
+
 /* Returns the topmost table of which this is a partition, or else the table itself. */
 static inline Oid
 htable_partition_root(Oid relid)
 {
-	List	   *ancestors = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
+	List	   *ancestors = htable_partition_ancestors(relid);
 
 	return ancestors != NIL ? llast_oid(ancestors) : relid;
 }

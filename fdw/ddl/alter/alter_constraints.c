@@ -9,7 +9,6 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
-#include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "commands/tablecmds.h"
 #include "executor/spi.h"
@@ -196,7 +195,7 @@ htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strat
 	Oid			found = InvalidOid;
 	ListCell   *lc;
 
-	foreach(lc, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL)
+	foreach(lc, htable_partition_ancestors(relid))
 	{
 		Relation	ancestor = table_open(lfirst_oid(lc), AccessShareLock);
 		PartitionKey key = RelationGetPartitionKey(ancestor);

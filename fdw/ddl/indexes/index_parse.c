@@ -204,10 +204,11 @@ parse_create_table(HtableIndexCommand *command, const CreateForeignTableStmt *or
 
 /* A parent shows the row key and the indexes that are not unique, and PostgreSQL copies these. */
 static bool
-like_would_omit_indexes(const RangeVar *source)
+like_would_omit_indexes(Oid source)
 {
-	Oid			relid = current_relation_named(source);
-	bool		is_parent = relid != RangeVarGetRelid(source, NoLock, true);
+	Oid			under_parent = htable_table_under_parent(source);
+	bool		is_parent = OidIsValid(under_parent);
+	Oid			relid = is_parent ? under_parent : source;
 	const HtableMapping *mapping;
 	bool		omits;
 	ListCell   *lc;
@@ -233,6 +234,7 @@ refuse_uncopied_indexes(const CreateStmt *stmt)
 	{
 		const TableLikeClause *like = lfirst(lc);
 		Oid			existing;
+		Oid			source;
 
 		if (!IsA(like, TableLikeClause))
 			continue;
@@ -240,8 +242,8 @@ refuse_uncopied_indexes(const CreateStmt *stmt)
 		(void) RangeVarGetAndCheckCreationNamespace(copyObject(stmt->relation), NoLock, &existing);
 		if (OidIsValid(existing))
 			return;
-		(void) RangeVarGetRelid(like->relation, AccessShareLock, true);
-		if ((like->options & CREATE_TABLE_LIKE_INDEXES) && like_would_omit_indexes(like->relation))
+		source = RangeVarGetRelid(like->relation, AccessShareLock, true);
+		if ((like->options & CREATE_TABLE_LIKE_INDEXES) && like_would_omit_indexes(source))
 			ereport(is_temporary ? WARNING : ERROR,
 					(errcode(is_temporary ? ERRCODE_WARNING : ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot copy the keys and indexes that table \"%s\" has in HBase", like->relation->relname),

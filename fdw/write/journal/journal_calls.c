@@ -10,7 +10,6 @@
 
 #include "access/table.h"
 #include "access/xlog.h"
-#include "catalog/partition.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -413,7 +412,7 @@ role_may_write_table(Oid relid, AclMode operation)
 {
 	ListCell   *lc;
 
-	foreach(lc, lcons_oid(relid, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL))
+	foreach(lc, lcons_oid(relid, htable_partition_ancestors(relid)))
 	{
 		if (pg_class_aclcheck(lfirst_oid(lc), GetUserId(), operation) == ACLCHECK_OK &&
 			check_enable_rls(lfirst_oid(lc), InvalidOid, true) != RLS_ENABLED &&

@@ -10,10 +10,10 @@
 #include "lib/qunique.h"
 
 /* PostgreSQL's qsort swaps byte by byte, which would take most of the time of htable_net_make. */
-#define ST_SORT sort_cells_by_column
+#define ST_SORT htable_sort_net_cells
 #define ST_ELEMENT_TYPE rc_net_cell
 #define ST_COMPARE(a, b) htable_column_order(a, b)
-#define ST_SCOPE static
+#define ST_SCOPE
 #define ST_DEFINE
 #include "lib/sort_template.h"
 
@@ -45,7 +45,7 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *exi
 			htable_encoder_removes(encoder, row, &existing[i]))
 			cells[n++] = (rc_net_cell) {existing[i].family, existing[i].qualifier, {NULL, 0}, removed_at, now, 0};
 	}
-	sort_cells_by_column(cells, n);
+	htable_sort_net_cells(cells, n);
 	change->cells = cells;
 	change->ncells = n;
 }

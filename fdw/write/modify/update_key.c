@@ -140,7 +140,7 @@ copy_unchanged_cells_to_new_row(const rc_row *old, rc_netrow *change)
 		if (bsearch(&cell, change->cells, change->ncells, sizeof(rc_net_cell), htable_column_order) == NULL)
 			cells[n++] = cell;
 	}
-	qsort(cells, n, sizeof(rc_net_cell), htable_column_order);
+	htable_sort_net_cells(cells, n);
 	change->cells = cells;
 	change->ncells = n;
 }
