@@ -215,13 +215,14 @@ skip_to_matching_keys(HtableScanDesc *desc, HtableRequest *request)
 	List	   *skip = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
 	List	   *filtered = htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER);
 	bool		may_replace_filter = skip != NIL && filtered != NIL && desc->pending == NULL &&
-		htable_pushdown_is_all(request->ranges, desc->mapping) &&
+		htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS) == NIL &&
 		are_all_on_one_key_part(list_concat_copy(filtered, list_nth(skip, HTABLE_SKIP_CONDS)));
 	bool		is_empty;
 
 	request->ranges = htable_skip_scan_key_ranges(desc, &request->values, request->ranges, &request->gave_up);
 	if (!may_replace_filter || request->gave_up)
 		return;
+	request->filters_keys = false;
 	request->conds = list_copy_tail(request->conds, list_length(filtered));
 	request->sent_conds = list_copy_tail(request->sent_conds, list_length(filtered));
 	request->test = htable_filterplan_make(request->conds, desc->mapping, &request->values, &is_empty);
@@ -305,6 +306,7 @@ htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
 	request->limit = htable_evaluate_limit_plus_offset(htable_plan_item(desc, HTABLE_PRIVATE_LIMIT), values);
 	request->conds = request->sent_conds = list_concat_copy(htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER),
 															htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS));
+	request->filters_keys = htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER) != NIL;
 	if (unsent != NIL)
 		request->sent_conds = list_copy_head(request->conds, list_length(request->conds) - linitial_int(unsent));
 	request->test = htable_filterplan_make(request->conds, mapping, values, &request->is_empty);
@@ -458,7 +460,7 @@ htable_request_fill_read(HtableScanDesc *desc, HtableRequest *request, bool chec
 	read->filter_ranges = htable_enable_range_filter && options->can->filters;
 	read->limit = (uint64) (request->limit > 0 ? request->limit : request->max_rows);
 	/* No LIMIT is pushed down beside a key filter, and each match may take many rows to find. */
-	if (!read->whole && read->limit == 0 && request->sent != NULL && htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER))
+	if (!read->whole && read->limit == 0 && request->sent != NULL && request->filters_keys)
 		read->first_rows = 1;
 	choose_columns_to_read(desc, request);
 }

@@ -170,6 +170,11 @@ $db->do('RESET htable_fdw.enable_key_filter');
 like(plan_of($db, $skipping), qr/^(?=.*Skip Scan)(?=.*Key Filter)/s, 'a skip scan without statistics plans a filter');
 cmp_ok($with_filter - $without, '<', BYTES_OF_FILTER, '... but sends none if it has found all prefixes');
 is(outcome($db, $skipping), 7, '... and finds the row');
+my $page = q{SELECT n FROM shards WHERE usr LIKE 'u1%' AND n IS NOT NULL LIMIT 500};
+my $rpcs = counted($page, 'RPCs');
+$db->do('SET htable_fdw.enable_key_filter = off');
+is($rpcs, counted($page, 'RPCs'), '... and reads a page in as few RPCs as without a filter');
+$db->do('RESET htable_fdw.enable_key_filter');
 my $split_key = $key =~ s/usr text/head text OPTIONS (column ':key', length '2') COLLATE "C" NOT NULL, tail text/r;
 $db->do("CREATE FOREIGN TABLE split ($split_key, n int) SERVER hbase OPTIONS (table_name '$shards', family 'e')");
 my $with_or = q{SELECT n FROM split WHERE (head = 'u7' OR at = 1) AND tail = '77'};
@@ -178,6 +183,11 @@ cmp_ok(counted($with_or, 'Rows'), '<', 20, '... and keeps the filter');
 $db->do(q{INSERT INTO shards SELECT i, 'v' || i, i FROM generate_series(2, 5000) i});
 $db->do('SET cpu_tuple_cost = 10');
 is(counted($skipping, 'Rows') - counted($skipping, 'Skip Probes'), 1, 'one that gives up keeps the filter');
+my $binary_key = $key =~ s/int8 OPTIONS .*?length/bytea OPTIONS (column ':key', length/r;
+$db->do("CREATE FOREIGN TABLE bytes ($binary_key, n int) SERVER hbase OPTIONS (table_name '$shards', family 'e')");
+my $bound = q{'\x00000000000bb8'};
+cmp_ok(counted("SELECT n FROM bytes WHERE (at <= $bound OR at > $bound AND usr = 'u8') AND usr = 'u7'", 'Rows'),
+	'<', 1000, '... also in the ranges of an OR');
 $db->do('RESET cpu_tuple_cost; RESET jit');
 
 my $newest = "$search ORDER BY at DESC LIMIT 1";
