@@ -13,7 +13,9 @@
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_namespace.h"
 #include "commands/defrem.h"
+#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/inval.h"
 
@@ -225,27 +227,25 @@ like_would_omit_indexes(Oid source)
 static void
 refuse_uncopied_indexes(const CreateStmt *stmt)
 {
-	const RangeVar *new = stmt->relation;
-	bool		is_temporary = new->relpersistence == RELPERSISTENCE_TEMP ||
-		(new->schemaname != NULL && strcmp(new->schemaname, "pg_temp") == 0);
 	ListCell   *lc;
 
 	foreach(lc, stmt->tableElts)
 	{
 		const TableLikeClause *like = lfirst(lc);
-		Oid			existing;
+		Oid			schema;
 		Oid			source;
 
 		if (!IsA(like, TableLikeClause))
 			continue;
 		/* PostgreSQL next locks the schema and the sources, in this order.  A source's lock waits for a move. */
-		(void) RangeVarGetAndCheckCreationNamespace(copyObject(stmt->relation), NoLock, &existing);
-		if (OidIsValid(existing))
+		schema = RangeVarGetCreationNamespace(stmt->relation);
+		LockDatabaseObject(NamespaceRelationId, schema, 0, AccessShareLock);
+		if (OidIsValid(get_relname_relid(stmt->relation->relname, schema)))
 			return;
 		source = RangeVarGetRelid(like->relation, AccessShareLock, true);
 		if ((like->options & CREATE_TABLE_LIKE_INDEXES) && like_would_omit_indexes(source))
-			ereport(is_temporary ? WARNING : ERROR,
-					(errcode(is_temporary ? ERRCODE_WARNING : ERRCODE_FEATURE_NOT_SUPPORTED),
+			ereport(isTempNamespace(schema) ? WARNING : ERROR,
+					(errcode(isTempNamespace(schema) ? ERRCODE_WARNING : ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot copy the keys and indexes that table \"%s\" has in HBase", like->relation->relname),
 					 errhint("Add EXCLUDING INDEXES, and create them yourself. The view htable_indexes has the "
 							 "definitions of all but the row key.")));

@@ -212,7 +212,12 @@ subtest 'LIKE loses no key or index silently' => sub {
 		like($tried->("$_ (LIKE model INCLUDING ALL)"), qr/\AWARNING(?!.*ERROR)/s, "... and $_ gets a warning")
 			for 'TEMP TABLE copy', 'TABLE pg_temp.copy';
 	}
-	$db->do('DROP INDEX model_n_idx');
+	$db->do('SET search_path = pg_temp, ' . value($db, 'SHOW search_path'));
+	like($tried->('TABLE copy (LIKE model INCLUDING ALL)'), qr/\AWARNING(?!.*ERROR)/s, '... also by search_path');
+	$db->do('RESET search_path');
+	is(state_of($db, "BEGIN READ ONLY; SET LOCAL ROLE $user; CREATE TABLE pg_catalog.copy (LIKE model)"), '25006',
+		'LIKE leaves the order of the checks to PostgreSQL');
+	$db->do('ROLLBACK; DROP INDEX model_n_idx');
 	like($tried->('TABLE copy (LIKE model INCLUDING ALL); INSERT INTO copy VALUES (1), (1)'), qr/\A23505 /,
 		'a parent that shows all its keys is copied with them');
 
