@@ -13,9 +13,7 @@
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_namespace.h"
 #include "commands/defrem.h"
-#include "storage/lmgr.h"
 #include "tcop/utility.h"
 #include "utils/inval.h"
 
@@ -204,54 +202,6 @@ parse_create_table(HtableIndexCommand *command, const CreateForeignTableStmt *or
 		command->builds = NIL;
 }
 
-/* A parent shows the row key and the indexes that are not unique, and PostgreSQL copies these. */
-static bool
-like_would_omit_indexes(Oid source)
-{
-	Oid			under_parent = htable_table_under_parent(source);
-	bool		is_parent = OidIsValid(under_parent);
-	Oid			relid = is_parent ? under_parent : source;
-	const HtableMapping *mapping;
-	bool		omits;
-	ListCell   *lc;
-
-	if (!htable_is_hbase_foreign_table(relid))
-		return false;
-	omits = !is_parent && (mapping = htable_mapping_try(relid)) != NULL && htable_key_constraint_name(mapping) != NULL;
-	foreach(lc, htable_load_index_definitions(relid))
-		omits |= !is_parent || ((HtableIndexDefinition *) lfirst(lc))->is_unique;
-	return omits;
-}
-
-/* A temporary table usually only stages rows for the original, which checks them. */
-static void
-refuse_uncopied_indexes(const CreateStmt *stmt)
-{
-	ListCell   *lc;
-
-	foreach(lc, stmt->tableElts)
-	{
-		const TableLikeClause *like = lfirst(lc);
-		Oid			schema;
-		Oid			source;
-
-		if (!IsA(like, TableLikeClause))
-			continue;
-		/* PostgreSQL next locks the schema and the sources, in this order.  A source's lock waits for a move. */
-		schema = RangeVarGetCreationNamespace(stmt->relation);
-		LockDatabaseObject(NamespaceRelationId, schema, 0, AccessShareLock);
-		if (OidIsValid(get_relname_relid(stmt->relation->relname, schema)))
-			return;
-		source = RangeVarGetRelid(like->relation, AccessShareLock, true);
-		if ((like->options & CREATE_TABLE_LIKE_INDEXES) && like_would_omit_indexes(source))
-			ereport(isTempNamespace(schema) ? WARNING : ERROR,
-					(errcode(isTempNamespace(schema) ? ERRCODE_WARNING : ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot copy the keys and indexes that table \"%s\" has in HBase", like->relation->relname),
-					 errhint("Add EXCLUDING INDEXES, and create them yourself. The view htable_indexes has the "
-							 "definitions of all but the row key.")));
-	}
-}
-
 /* Returns true if nothing is left of the subcommand. */
 static bool
 take_subcommand(HtableIndexCommand *command, RangeVar *table, const AlterTableCmd *sub)
@@ -423,7 +373,7 @@ only_shows_index(const IndexStmt *stmt)
 								 OidIsValid(htable_table_under_parent(RangeVarGetRelid(stmt->relation, NoLock, true))));
 }
 
-/* Changes nothing, and takes only the locks of LIKE. */
+/* Changes and locks nothing. */
 HtableIndexCommand
 htable_parse_index_command(const Node *stmt)
 {
@@ -444,8 +394,6 @@ htable_parse_index_command(const Node *stmt)
 		parse_alter_partitioned_table(&command, copyObjectImpl(stmt));
 	else if (IsA(stmt, CreateForeignTableStmt))
 		parse_create_table(&command, (const CreateForeignTableStmt *) stmt);
-	else if (IsA(stmt, CreateStmt))
-		refuse_uncopied_indexes((const CreateStmt *) stmt);
 	else if (IsA(stmt, DropStmt) && ((const DropStmt *) stmt)->removeType == OBJECT_INDEX)
 		parse_drop(&command, copyObjectImpl(stmt));
 	else if (IsA(stmt, ReindexStmt))

@@ -150,6 +150,11 @@ extern void htable_refuse_function_of_other_role(Oid function, Oid role);
 /* Renames the indexes whose names are taken in the schema into which the statement has moved their table. */
 extern void htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt);
 
+/* ---- index_like.c ---- */
+
+/* For the object access hook, when CREATE TABLE has made the table `relid` from these columns and LIKE clauses. */
+extern void htable_refuse_uncopied_indexes(Oid relid, const List *elements);
+
 /* ---- index_dependencies.c ---- */
 
 /* The indexes that one utility statement may affect through the objects that they use. */

@@ -215,8 +215,10 @@ subtest 'LIKE loses no key or index silently' => sub {
 	$db->do('SET search_path = pg_temp, ' . value($db, 'SHOW search_path'));
 	like($tried->('TABLE copy (LIKE model INCLUDING ALL)'), qr/\AWARNING(?!.*ERROR)/s, '... also by search_path');
 	$db->do('RESET search_path');
-	is(state_of($db, "BEGIN READ ONLY; SET LOCAL ROLE $user; CREATE TABLE pg_catalog.copy (LIKE model)"), '25006',
-		'LIKE leaves the order of the checks to PostgreSQL');
+	is(scalar(() = $tried->('TEMP TABLE model (LIKE model INCLUDING ALL, id2 serial, note text)') =~ /WARNING/g), 1,
+		'... and one if it hides its source');
+	like($tried->('TEMP TABLE public.copy (LIKE model INCLUDING ALL)'), qr/\A42P16 /, "PostgreSQL's checks come first");
+	is(state_of($db, 'BEGIN READ ONLY; CREATE TABLE missing.copy (LIKE model)'), '25006', '... in their order');
 	$db->do('ROLLBACK; DROP INDEX model_n_idx');
 	like($tried->('TABLE copy (LIKE model INCLUDING ALL); INSERT INTO copy VALUES (1), (1)'), qr/\A23505 /,
 		'a parent that shows all its keys is copied with them');
