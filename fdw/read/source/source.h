@@ -292,7 +292,7 @@ typedef struct HtableRequest
 
 	/* Fields set by htable_request_resolve. */
 	bool		is_empty;		/* No row can match. */
-	bool		filters_keys;	/* `conds` begins with those of a key filter. */
+	bool		filters_keys;	/* The plan has a key filter, and no skip scan has replaced it. */
 	int			nranges;		/* Number of key ranges, for EXPLAIN. */
 	int64		limit;			/* LIMIT + OFFSET, or 0 for all rows. */
 	int64		time_from;		/* Lower bound on cell timestamps, in ms. */

@@ -186,8 +186,9 @@ is(counted($skipping, 'Rows') - counted($skipping, 'Skip Probes'), 1, 'one that 
 my $binary_key = $key =~ s/int8 OPTIONS .*?length/bytea OPTIONS (column ':key', length/r;
 $db->do("CREATE FOREIGN TABLE bytes ($binary_key, n int) SERVER hbase OPTIONS (table_name '$shards', family 'e')");
 my $bound = q{'\x00000000000bb8'};
-cmp_ok(counted("SELECT n FROM bytes WHERE (at <= $bound OR at > $bound AND usr = 'u8') AND usr = 'u7'", 'Rows'),
-	'<', 1000, '... also in the ranges of an OR');
+my $in_ranges = "SELECT n FROM bytes WHERE (at <= $bound OR at > $bound AND usr = 'u8') AND usr = 'u7'";
+cmp_ok(counted($in_ranges, 'Rows'), '<', 1000, '... also in the ranges of an OR');
+ok(counted($in_ranges, 'Skip Probes') > 0 && outcome($db, $in_ranges) == 7, '... in which it finds the row');
 $db->do('RESET cpu_tuple_cost; RESET jit');
 
 my $newest = "$search ORDER BY at DESC LIMIT 1";
