@@ -30,6 +30,13 @@ like_would_omit_indexes(Oid source)
 	return omits;
 }
 
+/* PostgreSQL notes the table in the clause, but transforms a copy of a cached statement. */
+static Oid
+source_of_like(const TableLikeClause *like)
+{
+	return OidIsValid(like->relationOid) ? like->relationOid : RangeVarGetRelid(like->relation, NoLock, true);
+}
+
 /* The system caches do not show the new table yet. */
 static bool
 new_table_is_temporary(Oid relid)
@@ -53,7 +60,7 @@ htable_refuse_uncopied_indexes(Oid relid, const List *elements)
 		bool		is_temporary;
 
 		if (!IsA(like, TableLikeClause) || !(like->options & CREATE_TABLE_LIKE_INDEXES) ||
-			!like_would_omit_indexes(RangeVarGetRelid(like->relation, NoLock, true)))
+			!like_would_omit_indexes(source_of_like(like)))
 			continue;
 		is_temporary = new_table_is_temporary(relid);
 		ereport(is_temporary ? WARNING : ERROR,

@@ -219,7 +219,10 @@ subtest 'LIKE loses no key or index silently' => sub {
 		'... and one if it hides its source');
 	like($tried->('TEMP TABLE public.copy (LIKE model INCLUDING ALL)'), qr/\A42P16 /, "PostgreSQL's checks come first");
 	is(state_of($db, 'BEGIN READ ONLY; CREATE TABLE missing.copy (LIKE model)'), '25006', '... in their order');
-	$db->do('ROLLBACK; DROP INDEX model_n_idx');
+	$db->do('ROLLBACK');
+	is(state_of($db, "DO 'BEGIN CREATE TABLE copy (LIKE model INCLUDING ALL); END'"), '0A000',
+		'a cached statement is refused, too');
+	$db->do('DROP INDEX model_n_idx');
 	like($tried->('TABLE copy (LIKE model INCLUDING ALL); INSERT INTO copy VALUES (1), (1)'), qr/\A23505 /,
 		'a parent that shows all its keys is copied with them');
 
