@@ -78,6 +78,7 @@ typedef struct rc_net_version
 	int64_t		ttl;			/* the version's TTL in ms; 0 for none */
 	bool		compared;		/* the version must currently have the value `seen` in HBase */
 	rc_bytes	seen;			/* data is NULL if the version must not exist */
+	bool		is_first;		/* with `compared` and no `seen`: the column must have no other version either */
 } rc_net_version;
 
 /* The net change of one row, with its conditions. */
@@ -197,5 +198,11 @@ extern bool rc_netrow_build_mutations(const rc_host *host, const rc_netrow *net,
  * *by is the timestamp that hides it; from INT64_MAX - 1 on, no later timestamp is possible.
  */
 extern bool rc_netrow_has_hidden_write(const rc_netrow *net, const rc_row *stored, int64_t newest_marker, int64_t *by);
+
+/*
+ * Returns whether the change would hide a version that it puts, since it deletes that column or family, and the marker
+ * gets the timestamp of a stored cell that is at least as new.
+ */
+extern bool rc_netrow_deletes_own_version(const rc_netrow *net, const rc_row *stored);
 
 #endif							/* REGIONCLIENT_ROWCHANGE_H */

@@ -334,10 +334,45 @@ test_what_readers_see(void)
 	arena_reset();
 }
 
+/* ----- a version after the transaction's own deletions ----- */
+
+static void
+test_versions_after_deletions(void)
+{
+	rc_cell		cell = {.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT};
+	rc_row		stored = {bytes("k"), &cell, 1};
+	rc_net_version first = {bytes("a"), bytes("p"), 20, bytes("x"),.compared = true,.is_first = true};
+	rc_net_version older = {bytes("a"), bytes("p"),.timestamp = 10};
+	rc_net_cell column = {bytes("a"), bytes("p"),.timestamp = -1};
+	rc_netrow	insert = {.versions = &first,.nversions = 1};
+	rc_netrow	deletions[] = {
+		{.cells = &column,.ncells = 1}, {.emptied = {.names = &cell.family,.n = 1}}, {.versions = &older,.nversions = 1}
+	};
+	rc_netrow	net;
+	rc_bytes	packed;
+
+	rc_netrow_combine_changes(&arena, NULL, &insert, &net);
+	rc_netrow_pack(&arena, &net, &packed);
+	ok(rc_netrow_unpack(&arena, packed, &net) && net.versions->is_first, "an inserted version must be the first");
+	for (size_t i = 0; i < sizeof(deletions) / sizeof(*deletions); i++)
+	{
+		bool		makes_marker = deletions[i].nversions == 0;
+
+		rc_netrow_combine_changes(&arena, &deletions[i], &insert, &net);
+		ok(!net.versions->is_first, "... but not after a deletion");
+		cell.timestamp = 19;
+		ok(!rc_netrow_deletes_own_version(&net, &stored), "... whose marker lies below it");
+		cell.timestamp = 20;
+		ok(rc_netrow_deletes_own_version(&net, &stored) == makes_marker, "... unless a stored cell is as new");
+	}
+	arena_reset();
+}
+
 int
 main(void)
 {
 	srand(5);
+	test_versions_after_deletions();
 	test_what_readers_see();
 	test_random_transactions();
 	return tap_done();

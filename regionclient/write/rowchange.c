@@ -444,6 +444,28 @@ rc_netrow_has_hidden_write(const rc_netrow *net, const rc_row *stored, int64_t n
 	return false;
 }
 
+bool
+rc_netrow_deletes_own_version(const rc_netrow *net, const rc_row *stored)
+{
+	int64_t		family_marker = -1;
+
+	for (size_t i = 0; i < net->nversions; i++)
+	{
+		const rc_net_version *version = &net->versions[i];
+		const rc_net_cell *own = rc_net_find_cell(net, version->family, version->qualifier);
+		const rc_cell *old = rc_net_find_stored(stored, version->family, version->qualifier);
+		bool		deletes_column = old != NULL && own != NULL && own->value.data == NULL && own->timestamp < 0;
+		int64_t		column_marker = deletes_column ? (int64_t) old->timestamp : -1;
+
+		if (i == 0 || !rc_bytes_equal(version->family, net->versions[i - 1].family))
+			family_marker = rc_netrow_has_family(&net->emptied, version->family) ?
+				newest_family_timestamp(stored, version->family) : -1;
+		if (version->value.data != NULL && (version->timestamp <= family_marker || version->timestamp <= column_marker))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Gives all puts one timestamp, so that a time travel query never sees the row between two states.  Returns false if
  * the timestamps are left for the server to assign.

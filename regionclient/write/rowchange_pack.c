@@ -2,7 +2,7 @@
  * rowchange_pack.c
  *		Serializes net changes, for memory, temporary files and the commit journal.
  *
- * The encoding is part of the journal's format (journal_format.h), so changing it requires a new journal version.
+ * The encoding is part of the journal's format (journal_format.h), so stored bytes must keep their meaning.
  */
 #include "rowchange_parts.h"
 
@@ -15,6 +15,10 @@
 #define NETROW_FLAG_UNCHECKED		1
 #define NETROW_FLAG_CONTRADICTED	2
 #define NETROW_FLAG_EXACT			4
+
+/* Flag bits for the rc_net_version fields compared and is_first. */
+#define VERSION_FLAG_COMPARED		1
+#define VERSION_FLAG_FIRST			2
 
 static void
 put_length_and_bytes(rc_buf *out, rc_bytes bytes)
@@ -103,7 +107,8 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
 		put_column_and_value(&out, version->family, version->qualifier, version->value);
 		rc_buf_put_u64(&out, (uint64_t) version->timestamp);
 		rc_buf_put_u64(&out, (uint64_t) version->ttl);
-		rc_buf_put_u8(&out, version->compared);
+		rc_buf_put_u8(&out, (version->compared ? VERSION_FLAG_COMPARED : 0) |
+					  (version->is_first ? VERSION_FLAG_FIRST : 0));
 		rc_buf_put_u32(&out, version->seen.data == NULL ? ABSENT_VALUE_LENGTH_MARKER : (uint32_t) version->seen.len);
 		rc_buf_put(&out, version->seen.data, version->seen.len);
 	}
@@ -169,10 +174,14 @@ read_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
 	net->versions = versions = net_alloc_array(host, net->nversions, sizeof(rc_net_version));
 	for (size_t i = 0; i < net->nversions && versions != NULL; i++)
 	{
+		uint8_t		flags;
+
 		read_column_and_value(in, &versions[i].family, &versions[i].qualifier, &versions[i].value);
 		versions[i].timestamp = (int64_t) rc_reader_u64(in);
 		versions[i].ttl = (int64_t) rc_reader_u64(in);
-		versions[i].compared = rc_reader_u8(in) != 0;
+		flags = rc_reader_u8(in);
+		versions[i].compared = (flags & VERSION_FLAG_COMPARED) != 0;
+		versions[i].is_first = (flags & VERSION_FLAG_FIRST) != 0;
 		versions[i].seen = read_value(in, rc_reader_u32(in));
 	}
 	return versions != NULL;

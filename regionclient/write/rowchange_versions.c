@@ -120,6 +120,9 @@ drop_implied_condition(const rc_netrow *before, const rc_net_version *new)
 
 	if (net_hides_stored_family(before, new->family) || column_change_replaces_version(cell, new->timestamp))
 		version.compared = false;
+	/* The column may only seem empty because an earlier change has deleted its versions. */
+	if (!version.compared || cell != NULL || rc_net_has_versions_of_column(before, new->family, new->qualifier))
+		version.is_first = false;
 	return version;
 }
 
@@ -154,6 +157,7 @@ rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_net
 		{
 			versions[after->nversions] = *new;
 			versions[after->nversions].compared = old->compared;
+			versions[after->nversions].is_first = old->is_first;
 			versions[after->nversions++].seen = old->seen;
 		}
 	}

@@ -275,7 +275,7 @@ typedef struct HtableTableOptions
 	char	   *former_columns;
 	char	   *snapshot;
 	HtableShape shape;
-	int			max_versions;
+	int			max_versions;	/* 0 if the option is not given. */
 	char	   *as_of;
 	bool		raw;
 	HtableEncoding encoding;

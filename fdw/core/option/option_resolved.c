@@ -236,7 +236,6 @@ htable_table_options(Oid relid)
 				 errdetail("It has the option \"path\" in place of an HBase table.")));
 	htable_option_resolve(ForeignServerRelationId, server->options, &server_options);
 	*options = server_options.tables;
-	options->max_versions = RC_ALL_VERSIONS;
 	options->parallel_workers = -1;
 	htable_option_resolve(ForeignTableRelationId, table->options, options);
 	if (!htable_option_given(server->options, "batch_size") && !htable_option_given(table->options, "batch_size"))

@@ -462,6 +462,21 @@ collect_families(HtableMapping *mapping, const HtableTableOptions *table)
 	mapping->nfamilies = (int) qunique(families, found, sizeof(rc_bytes), htable_bytes_order);
 }
 
+/* Without a timestamp, nothing tells the versions of a cell apart, so they appear only on request. */
+static int
+versions_to_show(const HtableMapping *mapping)
+{
+	const HtableTableOptions *options = mapping->options;
+
+	if (options->shape == HTABLE_SHAPE_ROW)
+		return 1;
+	if (options->max_versions > 0)
+		return options->max_versions;
+	if (options->shape == HTABLE_SHAPE_CELLS && mapping->timestamp == NULL && !options->raw)
+		return 1;
+	return RC_ALL_VERSIONS;
+}
+
 /* Reads the declaration.  The types replace those of the catalog, unless they are NULL. */
 static HtableMapping *
 read_mapping(Oid relid, const HtableColumnType *types)
@@ -476,7 +491,6 @@ read_mapping(Oid relid, const HtableColumnType *types)
 	mapping->relname = pstrdup(RelationGetRelationName(rel));
 	mapping->options = table;
 	mapping->table_name = (char *) utf8_name(table->table_name, strlen(table->table_name)).data;
-	mapping->max_versions = table->shape == HTABLE_SHAPE_ROW ? 1 : table->max_versions;
 	mapping->as_of_option = -1;
 	if (table->as_of != NULL)
 		htable_instant_parse(table->as_of, &mapping->as_of_option);
@@ -500,6 +514,7 @@ read_mapping(Oid relid, const HtableColumnType *types)
 		table_close(rel, NoLock);
 	}
 	PG_END_TRY();
+	mapping->max_versions = versions_to_show(mapping);
 	complete_keys(mapping, table);
 	htable_complete_packed_cells(mapping);
 	collect_families(mapping, table);

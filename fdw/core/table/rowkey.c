@@ -108,7 +108,7 @@ show_value(StringInfo out, const HtableColumn *column, rc_bytes bytes, bool null
 }
 
 char *
-htable_key_show(const HtableMapping *mapping, rc_bytes key)
+htable_key_show_with_cell(const HtableMapping *mapping, rc_bytes key, const rc_cell *cell)
 {
 	StringInfoData names;
 	StringInfoData values;
@@ -126,7 +126,19 @@ htable_key_show(const HtableMapping *mapping, rc_bytes key)
 		appendStringInfoString(&values, i > 0 ? ", " : "");
 		show_value(&values, part->column, parts[i], part->nullable);
 	}
+	if (cell != NULL && !bms_is_member(mapping->qualifier->attnum, htable_unreadable_columns(mapping)))
+	{
+		appendStringInfo(&names, ", %s", mapping->qualifier->name);
+		appendStringInfoString(&values, ", ");
+		show_value(&values, mapping->qualifier, cell->qualifier, false);
+	}
 	return psprintf("(%s)=(%s)", names.data, values.data);
+}
+
+char *
+htable_key_show(const HtableMapping *mapping, rc_bytes key)
+{
+	return htable_key_show_with_cell(mapping, key, NULL);
 }
 
 const char *

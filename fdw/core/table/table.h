@@ -135,6 +135,13 @@ typedef struct HtableMapping
 	struct HtableCacheEntry *cached;	/* Cache entry of a copy from htable_mapping_make; otherwise NULL. */
 } HtableMapping;
 
+/* Is each cell one SQL row, so that the row key, the family and the qualifier form a unique key? */
+static inline bool
+htable_has_unique_cells(const HtableMapping *mapping)
+{
+	return mapping->options->shape == HTABLE_SHAPE_CELLS && mapping->max_versions == 1;
+}
+
 /*
  * Returns the column with this attribute number, or NULL if it is dropped or virtual.  A number beyond natts is that of
  * a map's member, and is valid only in the mapping to which htable_map_member or htable_map_restore has added it.
@@ -399,6 +406,9 @@ extern rc_bytes htable_key_of_slot(const HtableMapping *mapping, const TupleTabl
 
 /* Returns the key for messages as its columns show it, such as "(id, d)=(7, x)", or HTABLE_KEY_WITHHELD. */
 extern char *htable_key_show(const HtableMapping *mapping, rc_bytes key);
+
+/* Likewise for a table of shape "cells", followed by the cell's qualifier.  `cell` may be NULL. */
+extern char *htable_key_show_with_cell(const HtableMapping *mapping, rc_bytes key, const rc_cell *cell);
 
 /* Returns " (bytea '\x...')" to follow a key that a message shows with escapes; for any other key, "". */
 extern const char *htable_key_literal(rc_bytes key);

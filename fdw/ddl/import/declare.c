@@ -535,7 +535,7 @@ append_cell_parts(StringInfo sql, const HtableDeclaration *declaration)
 					 "%s,\n  value %s OPTIONS (column ':value'%s)",
 					 declaration->collate, qualifier.type, qualifier.options,
 					 declaration->is_wide && strcmp(qualifier.type, "text") == 0 ? declaration->collate : "",
-					 declaration->omits_timestamp ? "" :
+					 declaration->is_wide ? "" :
 					 ",\n  \"" TIMESTAMP_NAME "\" timestamp with time zone OPTIONS (column ':timestamp')",
 					 value.type, value.options);
 }

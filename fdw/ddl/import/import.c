@@ -144,7 +144,6 @@ import_sampled(HtableImport *import, const char *stored_name)
 	const char *what = psprintf("HBase table \"%s\"", table_name);
 	char	   *name = htable_import_name(import, local_name(table_name), what);
 	HtableImportOptions options = *import->options;
-	bool		omits_timestamp = false;
 	HtableSample *sample;
 	HtableDeclaration *declaration;
 	char	   *command;
@@ -161,16 +160,10 @@ import_sampled(HtableImport *import, const char *stored_name)
 	sample = htable_sample_make(import->connection, stored_name, &options, &err);
 	if (sample != NULL && htable_sample_needs_cells(sample, &options))
 	{
-		omits_timestamp = htable_families_keep_one_version(import->connection, stored_name,
-														   (rc_net_families) {.all = true});
 		ereport(NOTICE,
 				(errmsg("%s gets shape cells, since all its qualifiers seem to be data", what),
-				 omits_timestamp ? 0 :
-				 errdetail("Older versions of cells can appear after a DELETE, so repeat it until no row is left."),
 				 errhint("For one SQL row for each HBase row, import with shape 'row'.")));
-		/* This shape also shows older versions, which its types must fit. */
 		options.shape = HTABLE_SHAPE_CELLS;
-		sample = htable_sample_make(import->connection, stored_name, &options, &err);
 	}
 	if (sample == NULL)
 	{
@@ -179,7 +172,6 @@ import_sampled(HtableImport *import, const char *stored_name)
 	}
 	declaration = htable_declare(sample, &options);
 	declaration->is_wide = options.shape != import->options->shape;
-	declaration->omits_timestamp = omits_timestamp;
 	if (options.shape != HTABLE_SHAPE_CELLS)
 	{
 		if (sample->rows == 0 && declaration->maps == NIL)

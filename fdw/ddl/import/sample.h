@@ -186,8 +186,7 @@ typedef struct HtableDeclaration
 	HtableEvidence values;		/* sampled values of all cells, for a table with one row per cell (shape "cells") */
 	HtableEvidence qualifiers;	/* their qualifiers, if types are detected and all are data; else zeros */
 	List	   *incomplete;		/* HtableSampledFamily whose `data` neither columns nor a map can show */
-	bool		is_wide;		/* The import has chosen shape "cells" by itself. */
-	bool		omits_timestamp;	/* In shape "cells": so that DELETE removes columns, and not single versions. */
+	bool		is_wide;		/* The import has chosen shape "cells" by itself, so it shows no history. */
 } HtableDeclaration;
 
 /* Does the sample have Apache Phoenix's row marker? */

@@ -266,8 +266,7 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 	List	   *indexes = NIL;
 	ListCell   *lc;
 
-	/* An INSERT adds a version to an existing cell, so DO NOTHING would skip nothing. */
-	if (key == NULL && conflict->action != ONCONFLICT_NOTHING)
+	if (key == NULL)
 		key = htable_describe_key_of_cells(relid);
 	if (key == NULL)
 		return;

@@ -803,10 +803,6 @@ extern rc_row *htable_read_rows_with_changes(HtableConnection *connection, const
 											 rc_netrow *const *nets, int n, const rc_read *scan,
 											 rc_scanner_stats *total);
 
-/* Are these families known to have VERSIONS 1? */
-extern bool htable_families_keep_one_version(HtableConnection *connection, const char *table_name,
-											 rc_net_families families);
-
 /* Like htable_read_rows_with_changes, with the changes of the commands before `before`.  `pending` may be NULL. */
 extern rc_row *htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping,
 											  const rc_net_families *used, List *valued, const HtablePending *pending,

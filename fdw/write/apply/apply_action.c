@@ -121,7 +121,7 @@ needs_timestamp_guard(const HtableApply *apply, const HtableRowChange *row, cons
 
 /*
  * Builds the condition for a change of single versions.  HBase tests only one time range, so the condition covers
- * the compared versions with the newest timestamp.
+ * the compared versions with the newest timestamp.  A column's first version needs no time range.
  */
 static HtableOneCellCondition
 condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
@@ -130,6 +130,7 @@ condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_
 	HtableOneCellCondition check = {.condition.kind = RC_CONDITION_NONE};
 	int64		time = -1;
 	bool		needs_cell = false;
+	bool		needs_empty_column = false;
 	int			n = 0;
 
 	for (size_t i = 0; i < net->nversions; i++)
@@ -145,6 +146,7 @@ condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_
 			continue;
 		needs_cell |= version->seen.data != NULL ||
 			(version->value.data == NULL && !apply->policy->applies_to_current_row);
+		needs_empty_column |= n == 0 && version->is_first;
 		columns[n++] = (HtableCompared) {version->family, version->qualifier, version->seen, 0};
 	}
 	if (n == 0)
@@ -157,6 +159,8 @@ condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_
 		check = htable_choose_one_cell_condition(&(rc_netrow) {.compared = columns,.ncompared = n}, NULL);
 	else
 		check.condition = htable_condition_on_column_values(columns, n);
+	if (needs_empty_column && !needs_cell)
+		return check;
 	check.condition.time_from = time;
 	check.condition.time_to = time + 1;
 	return check;

@@ -77,6 +77,8 @@ version_is_unchanged(const rc_net_version *version, const rc_row *stored)
 
 	if (!version->compared)
 		return cell == NULL || version->value.data == NULL || rc_bytes_equal(cell->value, version->value);
+	if (version->is_first)
+		return rc_net_find_stored(stored, version->family, version->qualifier) == NULL;
 	return cell == NULL ? version->seen.data == NULL :
 		version->seen.data != NULL && rc_bytes_equal(cell->value, version->seen);
 }

@@ -6,7 +6,7 @@
  * equals the INSERT if the row is absent.  It equals the UPDATE only if SET takes every column from
  * EXCLUDED in which the proposed row can have a value, and if nothing reads the old row or
  * the columns that it keeps.  In mode "through", SET may instead add to a counter (increment.c).  conflict.c handles
- * all other forms.
+ * all other forms, but only in shape "row".
  *
  * A "spelling" is one of several byte sequences that decode to the same value.  Another program may rely on its
  * spelling, so a cell whose value does not change keeps its stored bytes.
@@ -69,6 +69,14 @@ upsert_can_ignore_column(const HtableModify *modify, const ModifyTableState *sta
 		  TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), column->attnum - 1)->attnotnull);
 }
 
+/* Does the column's assignment leave nothing of the stored cell? */
+static bool
+assignment_replaces_cell(const HtableMapping *mapping, const HtableColumn *column)
+{
+	return column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE ||
+		(column == mapping->ttl && mapping->options->shape == HTABLE_SHAPE_CELLS);
+}
+
 /*
  * Returns a column that forces the upsert to read the existing row, or NULL. Key columns, plain cells in SET, and
  * columns that can be ignored do not.
@@ -89,7 +97,7 @@ find_column_needing_old_row(const HtableModify *modify, const ModifyTableState *
 		/* Undeclared elements would be lost.  Only those of an exclusive table are taken for dropped columns. */
 		if ((column->element > 0 && (!bms_is_member(i + 1, set) || !mapping->options->exclusive ||
 									 column->codec->encoding != HTABLE_ENCODING_POSTGRES)) ||
-			!(bms_is_member(i + 1, set) ? column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE :
+			!(bms_is_member(i + 1, set) ? assignment_replaces_cell(mapping, column) :
 			  upsert_can_ignore_column(modify, state, returning, column)))
 			return column;
 	}
@@ -122,6 +130,9 @@ why_row_is_needed(const HtableModify *modify, const ModifyTableState *state, Lis
 	Bitmapset  *set = htable_conflict_set_columns(modify, plan);
 	const HtableColumn *column;
 
+	/* A replaced cell equals the proposed one, whose constraints are checked and whose columns are computed. */
+	bool		replaces_whole_row = modify->mapping->options->shape == HTABLE_SHAPE_CELLS && !increments;
+
 	if (modify->insert->with_xmax != NULL)
 		return "RETURNING shows xmax.";
 	if (modify->mapping->own_indexes != NIL)
@@ -134,7 +145,7 @@ why_row_is_needed(const HtableModify *modify, const ModifyTableState *state, Lis
 		return "SET assigns something other than a column's EXCLUDED value.";
 	if (modify->mapping->row_ttl > 0 ||
 		!htable_triggers_ignore_upsert(modify->relinfo->ri_RelationDesc, modify->mapping, set) ||
-		!htable_has_no_checks_or_generated(modify->relinfo->ri_RelationDesc))
+		!(replaces_whole_row || htable_has_no_checks_or_generated(modify->relinfo->ri_RelationDesc)))
 		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
 	if ((column = find_column_needing_old_row(modify, state, returning, set)) != NULL)
 		return psprintf(htable_column_is_packed(column) && !bms_is_member(column->attnum, set) ?
@@ -163,9 +174,11 @@ htable_refuse_conflict_update(const HtableModify *modify, const char *obstacle)
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("ON CONFLICT DO UPDATE is not supported for foreign table \"%s\"", modify->mapping->relname),
-			 has_cells ? errdetail("In shape \"cells\", it can only increment a counter. %s", obstacle) :
+			 has_cells ?
+			 errdetail("In shape \"cells\", it can only replace a cell or increment a counter. %s", obstacle) :
 			 errdetail("In write mode \"through\", only a counter can depend on the stored row. %s", obstacle),
-			 has_cells ? errhint("A plain INSERT sets a cell. A counter needs the option write_mode 'through'.") :
+			 has_cells ? errhint("With the option insert_mode 'upsert', a plain INSERT replaces a cell. "
+								 "A counter needs the option write_mode 'through'.") :
 			 errhint("Set the option \"write_mode\" to \"transaction\".")));
 }
 
@@ -205,9 +218,20 @@ htable_counter_of_upsert(const HtableModify *modify, const ModifyTableState *sta
 	Bitmapset  *read = NULL;
 
 	pull_varattnos((Node *) plan->onConflictSet, linitial_int(plan->resultRelations), &read);
-	if (modify->mapping->options->shape == HTABLE_SHAPE_ROW &&
-		(modify->mode != HTABLE_WRITE_THROUGH || bms_is_empty(read)))
+	if (modify->mapping->options->shape == HTABLE_SHAPE_ROW)
+	{
+		if (modify->mode != HTABLE_WRITE_THROUGH || bms_is_empty(read))
+			return NULL;
+	}
+	else if (!htable_has_unique_cells(modify->mapping))
+		htable_refuse_conflict_update(modify, "The table shows several versions of a cell, so it would need the "
+									  "option max_versions '1'.");
+	else if (bms_is_empty(read))
+	{
+		if ((obstacle = htable_blind_upsert_obstacle(modify, state, returning)) != NULL)
+			htable_refuse_conflict_update(modify, obstacle);
 		return NULL;
+	}
 	column = htable_mapping_column(modify->mapping, bms_next_member(htable_conflict_set_columns(modify, plan), -1));
 	obstacle = column != NULL ? why_upsert_is_no_increment(modify, state, returning, column) : "SET names no cell.";
 	if (obstacle != NULL)

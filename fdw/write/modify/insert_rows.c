@@ -31,10 +31,24 @@ skip_duplicate_if_do_nothing(void *ctx, uint64 number, const rc_result *result)
 }
 
 static void
-raise_key_exists(void *ctx, uint64 number, rc_bytes key)
+raise_duplicate_cell(const HtableModify *modify, rc_bytes key, const rc_cell *cell)
 {
-	HtableModify *modify = ctx;
+	const HtableMapping *mapping = modify->mapping;
 
+	ereport(ERROR,
+			(errcode(ERRCODE_UNIQUE_VIOLATION),
+			 errmsg("duplicate cell in foreign table \"%s\"", mapping->relname),
+			 htable_may_read_key(mapping) ?
+			 errdetail("Key %s already exists.", htable_key_show_with_cell(mapping, key, cell)) : 0,
+			 errhint("To replace cells, use ON CONFLICT DO UPDATE, or give the foreign table the option "
+					 "insert_mode 'upsert'."),
+			 errtable(modify->relinfo->ri_RelationDesc)));
+}
+
+/* `cell` is the row's first cell, or NULL if the row has left the batch. */
+static void
+raise_key_exists(const HtableModify *modify, rc_bytes key, const rc_cell *cell)
+{
 	if (modify->insert->skips || modify->insert->conflict != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
@@ -42,22 +56,32 @@ raise_key_exists(void *ctx, uint64 number, rc_bytes key)
 						modify->mapping->relname),
 				 errdetail("Key %s was inserted by another session.", htable_key_show(modify->mapping, key)),
 				 errhint("The statement may succeed if it is run again.")));
+	if (htable_has_unique_cells(modify->mapping))
+		raise_duplicate_cell(modify, key, cell);
 	htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
+}
+
+static void
+raise_key_was_inserted(void *modify, uint64 number, rc_bytes key)
+{
+	raise_key_exists(modify, key, NULL);
 }
 
 HtableListener
 htable_insert_listener(HtableModify *modify)
 {
-	return (HtableListener) {.ctx = modify,.refused = skip_duplicate_if_do_nothing,.raise = raise_key_exists};
+	return (HtableListener) {.ctx = modify,.refused = skip_duplicate_if_do_nothing,.raise = raise_key_was_inserted};
 }
 
 void
 htable_insert_conflict(HtableModify *modify, int row_index)
 {
+	const HtableRow *row = &modify->insert->rows.rows[row_index];
+
 	if (skip_duplicate_if_do_nothing(modify, row_index, NULL))
 		return;
 	htable_sender_halt(modify->apply->sender);
-	raise_key_exists(modify, row_index, modify->insert->rows.rows[row_index].key);
+	raise_key_exists(modify, row->key, row->cells);
 }
 
 /* ---- the change of a row ---- */

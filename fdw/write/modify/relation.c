@@ -101,6 +101,16 @@ htable_modify_refuse_empty(const HtableMapping *mapping, CmdType operation)
 					 "that they write. Other clients see that cell.")));
 }
 
+static const char *
+hint_in_place_of_update(const HtableMapping *mapping)
+{
+	if (htable_has_unique_cells(mapping))
+		return "INSERT with ON CONFLICT DO UPDATE gives a cell its new value.";
+	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
+		return "An INSERT gives a cell its new value.";
+	return "DELETE and INSERT change single versions; a foreign table of shape \"row\" can be updated.";
+}
+
 void
 htable_modify_check(const HtableMapping *mapping, CmdType operation)
 {
@@ -124,9 +134,7 @@ htable_modify_check(const HtableMapping *mapping, CmdType operation)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("foreign table \"%s\" cannot be updated", mapping->relname),
 				 errdetail("Its rows are versions of cells, which HBase keeps as they are."),
-				 mapping->options->shape == HTABLE_SHAPE_CELLS ? errhint("An INSERT gives a cell its new value.") :
-				 errhint("DELETE and INSERT change single versions; "
-						 "a foreign table of shape \"row\" can be updated.")));
+				 errhint("%s", hint_in_place_of_update(mapping))));
 }
 
 void

@@ -202,6 +202,24 @@ row_keys_are_sorted(const rc_bytes *row_keys, int n)
 	return true;
 }
 
+bool
+htable_route_reserve_together(const HtableModify *modify, const HtableRowId *rows, int n, int lock_modes)
+{
+	for (int waits = 0;; waits++)
+	{
+		int			i = 0;
+
+		while (i < n && htable_lock_row_provisionally(modify->insert, rows[i], lock_modes, true))
+			i++;
+		if (i == n)
+			return true;
+		htable_rowlock_end_reservation(modify->insert);
+		if (waits == MAX_WAITS_WITHOUT_ROW_LOCKS)
+			return false;
+		(void) htable_lock_row_provisionally(modify->insert, rows[i], lock_modes, false);
+	}
+}
+
 /*
  * A batch locks its rows in key order, so that two statements do not deadlock.  But while it waits, it must not hold a
  * row that a local table would lock only later.  So unless the two orders agree, it first waits until all are free.
@@ -209,22 +227,15 @@ row_keys_are_sorted(const rc_bytes *row_keys, int n)
 void
 htable_route_reserve_batch(const HtableModify *modify, const rc_bytes *row_keys, int n, int lock_modes)
 {
+	HtableRowId *rows;
+
 	if (modify->mode != HTABLE_WRITE_TRANSACTION || htable_rowlock_limit_is_reached(false) ||
 		row_keys_are_sorted(row_keys, n))
 		return;
-	for (int waits = 0;; waits++)
-	{
-		int			i = 0;
-
-		while (i < n && htable_route_reserve(modify, modify->insert, row_keys[i], lock_modes, true))
-			i++;
-		if (i == n)
-			return;
-		htable_rowlock_end_reservation(modify->insert);
-		if (waits == MAX_WAITS_WITHOUT_ROW_LOCKS)
-			return;
-		(void) htable_route_reserve(modify, modify->insert, row_keys[i], lock_modes, false);
-	}
+	rows = palloc_array(HtableRowId, n);
+	for (int i = 0; i < n; i++)
+		rows[i] = make_row_lock_id(modify, row_keys[i]);
+	(void) htable_route_reserve_together(modify, rows, n, lock_modes);
 }
 
 /* ---- earlier changes ---- */
@@ -249,14 +260,14 @@ htable_route_has_changed(const HtableModify *modify, rc_bytes row_key)
 bool
 htable_route_repeats_key(HtableModify *modify, rc_bytes row_key)
 {
-	if (modify->mode == HTABLE_WRITE_TRANSACTION)
+	if (modify->mode == HTABLE_WRITE_TRANSACTION && modify->mapping->options->shape == HTABLE_SHAPE_ROW)
 		return htable_route_has_changed(modify, row_key);
 	return !htable_keymap_add(&modify->insert->keys, modify->estate->es_query_cxt, row_key, 0);
 }
 
-/* `written` identifies the row `key`, or one of its cells. */
+/* `written` identifies the row `key`, or its `cell` if that is not NULL. */
 static void
-refuse_second_write(HtableModify *modify, rc_bytes key, rc_bytes written)
+refuse_second_write(HtableModify *modify, rc_bytes key, const rc_cell *cell, rc_bytes written)
 {
 	bool		merges = modify->estate->es_plannedstmt->commandType == CMD_MERGE;
 	const char *action = modify->operation == CMD_INSERT && modify->insert->selects ? "ON CONFLICT DO SELECT" :
@@ -266,7 +277,7 @@ refuse_second_write(HtableModify *modify, rc_bytes key, rc_bytes written)
 		ereport(ERROR,
 				(errcode(ERRCODE_CARDINALITY_VIOLATION),
 				 errmsg("%s command cannot affect row a second time", merges ? "MERGE" : action),
-				 errdetail("Key %s appears twice.", htable_key_show(modify->mapping, key)),
+				 errdetail("Key %s appears twice.", htable_key_show_with_cell(modify->mapping, key, cell)),
 				 merges ? errhint("Ensure that not more than one source row matches any one target row.") :
 				 errhint("Ensure that no rows proposed for insertion within the same command have duplicate "
 						 "constrained values.")));
@@ -275,7 +286,7 @@ refuse_second_write(HtableModify *modify, rc_bytes key, rc_bytes written)
 void
 htable_refuse_row_written_twice(HtableModify *modify, rc_bytes key)
 {
-	refuse_second_write(modify, key, key);
+	refuse_second_write(modify, key, NULL, key);
 }
 
 void
@@ -288,7 +299,7 @@ htable_refuse_cell_written_twice(HtableModify *modify, rc_bytes key, const rc_ce
 	appendBinaryStringInfo(&name, (const char *) key.data, (int) key.len);
 	appendBinaryStringInfo(&name, (const char *) cell->family.data, (int) cell->family.len);
 	appendBinaryStringInfo(&name, (const char *) cell->qualifier.data, (int) cell->qualifier.len);
-	refuse_second_write(modify, key, (rc_bytes) {(const uint8 *) name.data, name.len});
+	refuse_second_write(modify, key, cell, (rc_bytes) {(const uint8 *) name.data, name.len});
 	pfree(name.data);
 }
 

@@ -11,6 +11,7 @@
 #include "temp_file.h"
 #include "fdw/core/pushdown/pushdown.h"
 
+#include "common/hashfn.h"
 #include "utils/resowner.h"
 
 /*
@@ -136,6 +137,13 @@ extern void htable_rowlock_at_xact_end(void);
 
 /* Returns a row's lock identifier; see htable_cluster_of for errors.  A NULL connection stands for all clusters. */
 extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes key);
+
+/* Returns the ID of a family within a row, or of a cell within that. */
+static inline HtableRowId
+htable_id_of_part(HtableRowId whole, rc_bytes name)
+{
+	return hash_bytes_extended(name.data, (int) name.len, whole);
+}
 
 /*
  * Locks a row until the (sub)transaction ends.  A transaction that has reached its limit of

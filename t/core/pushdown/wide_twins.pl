@@ -1,4 +1,5 @@
-# wide_twins.pl - a table whose qualifiers are data gives the rows of a local table, for each type of qualifier.
+# wide_twins.pl - a table whose qualifiers are data gives the rows of a local table, for each type of qualifier,
+# also if its family keeps several versions.
 use strict;
 use warnings;
 
@@ -8,6 +9,7 @@ use lib "$FindBin::RealBin/../../lib";
 use HTableTest;
 use HTableUtils qw(chance outcome pick);
 use Test::More;
+use Time::HiRes qw(sleep time);
 
 my $t = HTableTest->begin('wide_twins');
 my $db = $t->connect;
@@ -16,7 +18,7 @@ my $steps = HTableTest::how_many('HTABLE_TEST_STEPS', 70, 600);
 my $seed = $ENV{HTABLE_TEST_SEED} // int rand 1e9;
 srand $seed;
 note "HTABLE_TEST_SEED=$seed";
-$t->htool("create\t$hbase\tf;g");
+$t->htool("create\t$hbase\tf;g,VERSIONS=3");
 
 # A qualifier's type, its options, and the expression that makes a value of a number from -99 to 99.
 my $binary = q{encoding 'binary'};
@@ -46,7 +48,8 @@ my @qualifiers = (
 	[ 'timestamptz(0)', q{format 'epoch_seconds'}, $recent ],
 	[ 'timestamptz(3)', qq{$binary, "order" 'desc'}, $time ]);
 
-my ($type, $expression, $prefix, $mode);
+my ($type, $expression, $prefix, $mode, $family);
+my $last_marker = 0;
 
 sub value_of { my ($number) = @_; return sprintf "($expression)::" . $type =~ s/ COLLATE.*//r, $number }
 sub value { return value_of(int(rand 199) - 99) }
@@ -78,7 +81,13 @@ sub change
 		join ', ', map { int(rand 199) - 99 } 0 .. pick(0, 0, 5, 100);
 	my $upsert = "INSERT INTO {T} AS t $rows ON CONFLICT (k, q) DO UPDATE SET v =";
 	my $key = key();
-	return @{ pick(([ "INSERT INTO {T} $rows", "$upsert EXCLUDED.v" ]) x 4,
+	my $insert = "INSERT INTO {T} $rows";
+
+	# A duplicate must not end the transaction, so a sequence counts it.
+	my $insert_or_fail = "DO \$\$BEGIN $insert; EXCEPTION WHEN unique_violation THEN PERFORM nextval('{T}_duplicates');"
+		. " END\$\$";
+	return @{ pick(([ "$upsert EXCLUDED.v" ]) x 2, [ $insert =~ s/\{T\}/upserts/r, "$upsert EXCLUDED.v" ],
+		[ "$insert ON CONFLICT DO NOTHING" . pick('', ' RETURNING q') ], [$insert_or_fail],
 		[ "DELETE FROM {T} WHERE k = $key AND " . predicate() . pick('', ' RETURNING q', ' RETURNING q, v') ],
 		[ 'DELETE FROM {T} WHERE q = ' . value() ],
 		[ "WITH d AS (DELETE FROM whole WHERE k = $key) SELECT 1",
@@ -92,7 +101,9 @@ sub intrude
 	my $key = pick(qw(a b c));
 	return $t->htool("flush\t$hbase") if chance(0.5);
 	my ($newest) = $db->selectrow_array("SELECT max(at) FROM stamps WHERE k = '$key'");
-	$t->htool(join "\t", 'delete', $hbase, "$prefix$key", pick('f', '-'), '-', $newest + pick(0, 50)) if $newest;
+	return if !$newest;
+	$last_marker = $newest + pick(0, 50);
+	$t->htool(join "\t", 'delete', $hbase, "$prefix$key", pick($family, '-'), '-', $last_marker);
 	return $db->do("DELETE FROM twin WHERE k = '$key'");
 }
 
@@ -101,12 +112,15 @@ sub declare
 	my ($options) = @_;
 	my ($base, $collation) = $type =~ /^(\S+)(.*)/;
 	my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
-	my $table = "SERVER hbase OPTIONS (table_name '$hbase', family 'f', key_prefix '$prefix', write_mode '$mode'";
+	my $cell = "$key, q $base OPTIONS (column ':qualifier'" . ($options && ", $options") . ") $collation,"
+		. q{ v bigint OPTIONS (column ':value', encoding 'binary')};
+	my $table = "SERVER hbase OPTIONS (table_name '$hbase', family '$family', key_prefix '$prefix',"
+		. " write_mode '$mode'";
 	return $db->do(<<~"END");
 		CREATE SCHEMA $prefix; SET search_path = $prefix;
-		CREATE FOREIGN TABLE wide ($key,
-			q $base OPTIONS (column ':qualifier'@{[ $options && ", $options" ]}) $collation,
-			v bigint OPTIONS (column ':value', encoding 'binary')) $table, shape 'cells');
+		CREATE FOREIGN TABLE wide ($cell) $table, shape 'cells');
+		CREATE FOREIGN TABLE upserts ($cell) $table, shape 'cells', insert_mode 'upsert');
+		CREATE SEQUENCE wide_duplicates; CREATE SEQUENCE twin_duplicates;
 		CREATE FOREIGN TABLE stamps ($key, at bigint OPTIONS (column ':timestamp')) $table, shape 'cells');
 		CREATE FOREIGN TABLE whole ($key, absent text) $table);
 		CREATE TABLE twin (k text COLLATE "C", q $type, v bigint, PRIMARY KEY (k, q));
@@ -130,10 +144,15 @@ sub first_difference
 		}
 		my @sql = $step < 4 || chance(0.35) ? change() : query();
 		push @done, $sql[0];
-		my ($got, $expected) = (outcome($db, $sql[0] =~ s/\{T\}/wide/r), outcome($db, $sql[-1] =~ s/\{T\}/twin/r));
+
+		# An upsert in mode "through" is a plain Put, which a marker from the future hides.
+		sleep 0.01 while $mode eq 'through' && $sql[-1] =~ /= EXCLUDED/ && time * 1000 <= $last_marker + 1;
+		my ($got, $expected) = (outcome($db, $sql[0] =~ s/\{T\}/wide/gr), outcome($db, $sql[-1] =~ s/\{T\}/twin/gr));
 		return join "\n", @done, "got $got", "expected $expected" if $got ne $expected || $got =~ /^SQLSTATE/;
 	}
 	$db->do('COMMIT') if $db->pg_ping > 2;
+	return join "\n", @done, 'the duplicates differ'
+		if $db->selectrow_array(q{SELECT nextval('wide_duplicates') <> nextval('twin_duplicates')});
 	return outcome($db, 'TABLE wide') eq outcome($db, 'TABLE twin') ? '' : join "\n", @done, 'the rows differ';
 }
 
@@ -142,8 +161,9 @@ for my $i (0 .. $#qualifiers)
 {
 	($type, my $options, $expression) = @{ $qualifiers[$i] };
 	($prefix, $mode) = (sprintf('s%02d', $i), pick(qw(transaction transaction through)));
+	$family = pick(qw(f g));
 	declare($options);
-	is(first_difference(), '', "$type ($options) in mode $mode");
+	is(first_difference(), '', "$type ($options) in mode $mode and family $family");
 	$db->do('ROLLBACK; RESET htable_fdw.enable_qualifier_range; RESET htable_fdw.enable_increment');
 }
 $t->finish;

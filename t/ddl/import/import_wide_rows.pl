@@ -95,7 +95,7 @@ for (
 	{
 		cmp_ok(length imported($types), '<', SCREEN_BYTES, "$name, $types: the notices are short");
 		is(columns() . ' ' . value('SELECT count(t::text) FROM t'),
-			'id family qualifier timestamp value ' . $rows * $width, '... and shape cells shows all cells');
+			'id family qualifier value ' . $rows * $width, '... and shape cells shows all cells');
 	}
 	$db->do(q{SET timezone = 'UTC'});
 	is(value('SELECT pg_typeof(value), pg_typeof(qualifier), qualifier::text FROM t ORDER BY t.qualifier LIMIT 1'),
@@ -104,7 +104,9 @@ for (
 
 fill(cells('d', 5, 60, sub { 20240000 + $_[1] }), cell('r1', 'd', 20240001, 'old', 1));
 imported(DETECT);
-is(value('SELECT count(value) FROM t'), 301, 'the type of the value fits older versions');
+is(value('SELECT pg_typeof(value), count(value) FROM t GROUP BY 1'), 'bigint|300', 'older versions do not count');
+imported(DETECT, "shape 'cells'");
+is(value('SELECT count(value) FROM t'), 301, "shape 'cells' shows them, and the type of the value fits them");
 imported(DETECT, "shape 'row'");
 is(columns(), 'id d p', "shape 'row' keeps maps");
 imported("columns 'qualifiers'");

@@ -20,6 +20,7 @@ my $table = "SERVER hbase OPTIONS (table_name '$hbase', write_mode 'through', en
 my $value = q{q text OPTIONS (column ':qualifier'), n bigint OPTIONS (column ':value')};
 $db->do(<<~"END");
 	CREATE FOREIGN TABLE daily ($key, $value) $table, family 'd', shape 'cells');
+	CREATE FOREIGN TABLE versioned ($key, $value) $table, family 'd', shape 'cells', max_versions '2');
 	CREATE FOREIGN TABLE anywhere ($key, f text OPTIONS (column ':family'), $value) $table, shape 'cells');
 	CREATE FOREIGN TABLE page ($key, n bigint, m bigint, title text, small int) $table, family 'r');
 	CREATE FOREIGN TABLE marked ($key, n bigint NOT NULL) $table, family 'c', row_marker 'c:_');
@@ -98,8 +99,9 @@ for ([ page(q{'z', 1}, 'n = page.n + 1'), qr/coalesce/ ],
 	[ "INSERT INTO page VALUES ('z', 1, 1) ON CONFLICT (k) DO UPDATE SET n = $sum", qr/"m" is inserted/ ],
 	[ q{INSERT INTO checked VALUES ('z', 1) ON CONFLICT (k) DO UPDATE SET n = checked.n + 1}, qr/CHECK constraint/ ],
 	[ "INSERT INTO positive $cell UPDATE SET n = positive.n + 1", qr/check option/ ],
-	[ "INSERT INTO daily $cell UPDATE SET n = EXCLUDED.n", qr/plain INSERT/ ],
-	[ "INSERT INTO daily $cell NOTHING", qr/no unique or exclusion constraint/ ],
+	[ "INSERT INTO daily $cell UPDATE SET n = daily.n * 2", qr/only add to one column/ ],
+	[ "INSERT INTO versioned $cell UPDATE SET n = versioned.n + EXCLUDED.n", qr/max_versions '1'/ ],
+	[ "INSERT INTO stamped $cell NOTHING", qr/no unique or exclusion constraint/ ],
 	[ "INSERT INTO stamped $cell UPDATE SET n = stamped.n + 1", qr/no unique or exclusion constraint/ ],
 	[ q{INSERT INTO daily VALUES ('z', 'a', 1) ON CONFLICT (k) DO UPDATE SET n = 1}, qr/ON CONFLICT \(k, q\)/ ],
 	[ 'SET LOCAL htable_fdw.write_mode = transaction; ' . daily(q{VALUES ('z', 'a', 1)}), qr/not "through"/ ])
