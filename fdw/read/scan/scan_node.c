@@ -11,6 +11,7 @@
 #include "fdw/read/decode/target.h"
 
 #include "access/sysattr.h"
+#include "access/xact.h"
 #include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -88,6 +89,19 @@ as_of_setting_of_scan(ForeignScanState *node, const HtableMapping *mapping)
 	return by_rti[rti].ms;
 }
 
+/*
+ * May the transaction compute a later change from the rows of this scan, and rely on its isolation level to protect
+ * that?  The conditions of an UPDATE or DELETE cover what it has read of its own target.
+ */
+static bool
+read_may_lead_to_lost_update(const ForeignScan *plan, const HtableMapping *mapping)
+{
+	const List *target = list_nth(plan->fdw_private, HTABLE_PRIVATE_TARGET);
+	bool		is_changed = plan->operation != CMD_SELECT || (target != NIL && intVal(linitial(target)) != CMD_SELECT);
+
+	return IsolationUsesXactSnapshot() && !XactReadOnly && !mapping->has_mvcc && !is_changed;
+}
+
 static void
 describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 {
@@ -120,6 +134,8 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 		desc->pending = htable_pending_find(mapping->serverid, mapping->table_name);
 		desc->command = estate->es_snapshot->curcid;
 		desc->images = htable_images_for_scan(mapping, estate->es_snapshot);
+		if (read_may_lead_to_lost_update(plan, mapping))
+			htable_note_read_without_snapshot(mapping->table_name);
 	}
 	if (unlikely(desc->pending != NULL))
 		attnos = with_pushed_columns(plan, mapping->natts, attnos);

@@ -206,6 +206,9 @@ extern uint64 htable_rowlock_session_of_row(const char *table_name, rc_bytes key
 
 /* ---- write_stamps.c: recent writes of COMMITs ---- */
 
+/* Number of writes that the ring keeps, in 8 MB.  Each family of a row is one, and in shape "cells" also each cell. */
+#define HTABLE_MAX_RECENT_WRITES	(1 << 20)
+
 /* Stamps the rows that a COMMIT has written to one table. */
 typedef struct HtableRowStamper
 {
@@ -214,15 +217,40 @@ typedef struct HtableRowStamper
 	HtableRowId table;			/* The ID of the empty key. */
 	uint64		now;
 	bool		stamps_rows;	/* If false, one stamp covers all rows, and only changes of keys need their own. */
+	HtableRowId row;			/* The row that was stamped last. */
+	HtableRowId family;			/* Its family that has entered the ring last. */
 } HtableRowStamper;
+
+typedef struct HtableWritePosition
+{
+	uint64		clock;			/* As by htable_write_clock. */
+	uint64		nwrites;		/* Number of writes that have entered the ring. */
+} HtableWritePosition;
+
+/* Returns the ID under which the ring notes that shape "cells" has written some cell of a row's family. */
+static inline HtableRowId
+htable_id_of_some_cell(HtableRowId family)
+{
+	return ~family;
+}
 
 /* Returns the logical clock of the stamps.  Only a session's first call can raise an error. */
 extern uint64 htable_write_clock(void);
 
 /* Stamp a table for `nrows` rows, and then each of them; or for any rows.  They raise no error. */
 extern HtableRowStamper htable_stamp_table(HtableConnection *connection, const char *table_name, int nrows);
-extern void htable_stamp_row(const HtableRowStamper *stamper, rc_bytes key, bool moves);
+extern void htable_stamp_row(HtableRowStamper *stamper, rc_bytes key, bool moves);
 extern void htable_stamp_unknown_rows(HtableConnection *connection, const char *table_name, bool moves);
+
+/* Add to the ring a family of the row that was stamped last, or all that its change writes.  They raise no error. */
+extern void htable_stamp_family(HtableRowStamper *stamper, rc_bytes family);
+extern void htable_stamp_change(HtableRowStamper *stamper, const rc_netrow *net, bool is_of_cells);
+
+/* Returns zeros if there is no shared memory, without which no COMMIT writes either. */
+extern HtableWritePosition htable_write_position(void);
+
+/* Returns the ID of a write.  It is valid unless HTABLE_MAX_RECENT_WRITES have followed by the time of the return. */
+extern HtableRowId htable_recent_write(uint64 number);
 
 extern bool htable_row_may_be_written(HtableRowId table, HtableRowId row, uint64 since);
 extern bool htable_row_may_be_moved(HtableRowId table, HtableRowId row, uint64 since);
@@ -243,6 +271,7 @@ typedef struct HtableChangeOrigin
 	bool		has_marker;
 	HtableDeleteTimestamp delete_timestamp;
 	bool		has_ttl;		/* The foreign table has a column ":ttl". */
+	bool		is_of_cells;	/* The foreign table has shape "cells". */
 } HtableChangeOrigin;
 
 /*
@@ -390,6 +419,21 @@ extern void htable_pending_make_read_only(Size headroom);
  * table, and an empty result its start.
  */
 extern rc_bytes htable_step_back_in_changed_keys(HtablePending *pending, rc_bytes key);
+
+/* ---- lost_updates.c: REPEATABLE READ for tables without snapshots ---- */
+
+/* Called before a query reads the HBase table. */
+extern void htable_note_read_without_snapshot(const char *table_name);
+extern bool htable_has_read_without_snapshot(void);
+
+/*
+ * Raises 40001 if the buffered change of a row would overwrite what another transaction has committed since the table's
+ * first read.  Needs htable_has_read_without_snapshot.
+ */
+extern void htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key,
+									  bool is_of_cells);
+
+extern void htable_lost_updates_at_end(void);
 
 /* ---- table_lock.c ---- */
 

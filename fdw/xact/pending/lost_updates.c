@@ -1,0 +1,213 @@
+/*
+ * lost_updates.c
+ *		Keeps a transaction in REPEATABLE READ from overwriting what another one has committed since it began to read.
+ *
+ * A program may compute a change from an earlier query, and then no condition of the change covers the value that it
+ * has read.  Tables with "mvcc" know their snapshots.  For the others, the transaction notes the position in
+ * write_stamps.c before its first query of each HBase table, and fails if it changes what has been written since.
+ *
+ * Two changes of a row conflict if they concern one column family.  If both are of shape "cells", they must concern
+ * one cell.  Only COMMITs of this server are known, so other programs and mode "through" stay unnoticed.
+ */
+#include "pending.h"
+
+#include "utils/hsearch.h"
+#include "utils/memutils.h"
+
+typedef struct FirstRead
+{
+	HtableRowId table;			/* The ID of the empty key for all clusters, which needs no connection. */
+	HtableWritePosition position;
+} FirstRead;
+
+typedef struct KnownWrite
+{
+	HtableRowId id;
+	uint64		number;			/* Its last place in the sequence of all writes. */
+} KnownWrite;
+
+/* Both tables are in TopTransactionContext, and NULL before the first read. */
+static struct
+{
+	HTAB	   *first_reads;
+	HTAB	   *writes;			/* A copy of the shared ring, which would have to be searched for each row. */
+	uint64		next_write;		/* The first write that has not been copied. */
+}			known;
+
+/* ---- first reads ---- */
+
+static HTAB *
+make_table_by_id(const char *name, Size entry_size)
+{
+	HASHCTL		control = {.keysize = sizeof(HtableRowId),.entrysize = entry_size,.hcxt = TopTransactionContext};
+
+	return hash_create(name, 16, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+}
+
+static FirstRead *
+search_first_read(const char *table_name, HASHACTION action, bool *found)
+{
+	HtableRowId table = htable_rowlock_id(NULL, table_name, (rc_bytes) {0});
+
+	return hash_search(known.first_reads, &table, action, found);
+}
+
+void
+htable_note_read_without_snapshot(const char *table_name)
+{
+	HtableWritePosition position = htable_write_position();
+	FirstRead  *first;
+	bool		found;
+
+	if (known.first_reads == NULL)
+	{
+		known.writes = make_table_by_id("htable_fdw concurrent writes", sizeof(KnownWrite));
+		known.next_write = position.nwrites;
+		known.first_reads = make_table_by_id("htable_fdw first reads", sizeof(FirstRead));
+	}
+	first = search_first_read(table_name, HASH_ENTER, &found);
+	if (!found)
+		first->position = position;
+}
+
+bool
+htable_has_read_without_snapshot(void)
+{
+	return known.first_reads != NULL;
+}
+
+void
+htable_lost_updates_at_end(void)
+{
+	known.first_reads = known.writes = NULL;
+}
+
+/* ---- the writes since then ---- */
+
+/* Returns false if the ring no longer has all writes from `since` on. */
+static bool
+copy_new_writes(uint64 since)
+{
+	uint64		end = htable_write_position().nwrites;
+
+	if (end - since >= HTABLE_MAX_RECENT_WRITES)
+		return false;
+	if (end - known.next_write > HTABLE_MAX_RECENT_WRITES)
+		known.next_write = end - HTABLE_MAX_RECENT_WRITES;
+	for (; known.next_write < end; known.next_write++)
+	{
+		HtableRowId id = htable_recent_write(known.next_write);
+
+		((KnownWrite *) hash_search(known.writes, &id, HASH_ENTER, NULL))->number = known.next_write;
+	}
+	return htable_write_position().nwrites - since < HTABLE_MAX_RECENT_WRITES;
+}
+
+/* ---- the test of a change ---- */
+
+typedef struct ChangedRow
+{
+	HtableRowId id;
+	rc_netrow	net;			/* All changes of the transaction, since an UPDATE may follow its own INSERT. */
+	uint64		since;			/* The number of writes before the first read. */
+	bool		writes_are_unknown; /* The ring has been overwritten, so any part may have been written. */
+	bool		table_was_written;	/* A COMMIT has written rows that it could not name. */
+} ChangedRow;
+
+static bool
+is_among_writes(HtableRowId id, uint64 since)
+{
+	const KnownWrite *write = hash_search(known.writes, &id, HASH_FIND, NULL);
+
+	return write != NULL && write->number >= since;
+}
+
+/* Has the family been written as a whole, or in the part `within` it? */
+static bool
+was_written(const ChangedRow *row, HtableRowId family, HtableRowId within)
+{
+	return row->writes_are_unknown || row->table_was_written || is_among_writes(family, row->since) ||
+		is_among_writes(within, row->since);
+}
+
+/* As in a local table, an INSERT may follow another transaction's DELETE.  Its own condition finds any other write. */
+static bool
+family_conflicts(const ChangedRow *row, rc_bytes name)
+{
+	HtableRowId family = htable_id_of_part(row->id, name);
+
+	return !rc_netrow_has_family(&row->net.absent, name) && was_written(row, family, htable_id_of_some_cell(family));
+}
+
+static bool
+cell_conflicts(const ChangedRow *row, rc_bytes family_name, rc_bytes qualifier)
+{
+	HtableRowId family = htable_id_of_part(row->id, family_name);
+
+	return !rc_netrow_has_family(&row->net.absent, family_name) &&
+		was_written(row, family, htable_id_of_part(family, qualifier));
+}
+
+static bool
+any_family_conflicts(const ChangedRow *row, const rc_net_families *families)
+{
+	for (size_t i = 0; i < families->n; i++)
+	{
+		if (family_conflicts(row, families->names[i]))
+			return true;
+	}
+	return false;
+}
+
+static bool
+change_conflicts(const ChangedRow *row, bool is_of_cells)
+{
+	const rc_netrow *net = &row->net;
+	bool		conflicts = any_family_conflicts(row, &net->emptied);
+
+	/* A change of the row key deletes all families, and compares all their cells. */
+	for (size_t i = 0; i < net->ncompared && net->emptied.all; i++)
+		conflicts |= family_conflicts(row, net->compared[i].family);
+	/* An UPDATE may rest on any family that its table declares. */
+	for (size_t i = 0; i < net->nexists; i++)
+		conflicts |= any_family_conflicts(row, &net->exists[i]);
+	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells; cell++)
+		conflicts |= is_of_cells ? cell_conflicts(row, cell->family, cell->qualifier) :
+			family_conflicts(row, cell->family);
+	/* Only an upsert's version takes the place of a value.  An inserted or deleted one concerns just itself. */
+	for (const rc_net_version *version = net->versions; version < net->versions + net->nversions; version++)
+	{
+		if (version->value.data != NULL && !version->compared)
+			conflicts |= cell_conflicts(row, version->family, version->qualifier);
+	}
+	return conflicts;
+}
+
+void
+htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key, bool is_of_cells)
+{
+	const char *table_name = htable_pending_table_name(pending);
+	const FirstRead *first = search_first_read(table_name, HASH_FIND, NULL);
+	HtableRowId table;
+	ChangedRow	row;
+
+	if (first == NULL)
+		return;
+	table = htable_rowlock_id(connection, table_name, (rc_bytes) {0});
+	row = (ChangedRow) {.id = htable_rowlock_id(connection, table_name, key),.since = first->position.nwrites};
+	/* The stamps forget nothing, but they collide, and a large COMMIT stamps its whole table.  The ring is exact. */
+	if (!htable_row_may_be_written(table, row.id, first->position.clock) ||
+		!htable_get_net_change_of_row(pending, key, HTABLE_NEWEST, &row.net) || !rc_netrow_has_writes(&row.net))
+		return;
+	row.writes_are_unknown = !copy_new_writes(row.since);
+	row.table_was_written = is_among_writes(table, row.since);
+	if (change_conflicts(&row, is_of_cells))
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not serialize access due to concurrent update"),
+				 !row.writes_are_unknown ? 0 :
+				 errdetail("This server has committed more than %d writes to HBase since the transaction first read "
+						   "table \"%s\", and no longer knows their rows.",
+						   HTABLE_MAX_RECENT_WRITES, htable_host_text(table_name)),
+				 !row.writes_are_unknown ? 0 : errhint("Use shorter transactions, or READ COMMITTED.")));
+}
