@@ -8,7 +8,8 @@ use lib "$FindBin::RealBin/../../lib";
 
 use HTableBackup qw(faults said);
 use HTableNode qw(eventually);
-use HTableTest;
+use HTableTest qw(messages_of);
+use HTableUnsent;
 use HTableUtils qw(outcome state_of);
 use Test::More;
 
@@ -158,6 +159,21 @@ is(state_of($standby->db, 'UPDATE item SET n = n'), '', '... nor after its promo
 $app->renewed($standby->db);
 like($app->restore($standby->db), qr/^55000 .*force/s, '... so its restore needs force');
 $standby->finish;
+
+# The archive ends with an unsent COMMIT, whose row the original then sends and deletes.
+sub refuse { return $t->htool(join "\t", 'attribute', $item, HTableUnsent::TIMESTAMP_LIMIT, ($_[0] ? -1 : 1) * 10**9) }
+my $archived = $pg->base_backup(HTableBackup::SETTINGS, restore_command => 'cp ../wal/%f %p', hot_standby => 'off');
+refuse(1);
+messages_of($pg->db, 'INSERT INTO item VALUES (100, 1, 0)');
+$pg->run('SELECT pg_switch_wal()');
+$archived->shell("cp -r $pg->{home}/data/pg_wal wal; touch data/recovery.signal");
+refuse(0);
+$pg->run('DELETE FROM item WHERE id = 100');
+$archived->start;
+my $last_error = 'SELECT last_error FROM htable_incomplete_commits';
+eventually(sub { eval { $archived->value($last_error) } });
+like($archived->value($last_error), qr/copy/, 'a restore to the end of an archive sends no COMMIT again');
+$archived->finish;
 
 # ---- taking over ----
 
