@@ -81,6 +81,10 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 		return;
 	change->store = htable_rowstore_find(modify->estate->es_query_cxt,
 										 modify->relinfo->ri_RangeTableIndex, below == NULL);
+	change->locks_cells = modify->mode == HTABLE_WRITE_TRANSACTION && htable_has_unique_cells(modify->mapping) &&
+		modify->mapping->timestamp == NULL;
+	if (change->locks_cells)
+		change->began_at = htable_write_position();
 	if (modify->postpones && below != NULL)
 		htable_postpone_begin(modify);
 }
@@ -257,6 +261,21 @@ show_row(HtableModify *modify, TupleTableSlot *slot, TupleTableSlot *plan_slot)
 	ExecMaterializeSlot(slot);
 }
 
+/* Locks a cell for its DELETE.  Returns false if another transaction has deleted it since the statement began. */
+static bool
+lock_cell(HtableModify *modify, const ItemPointerData *place)
+{
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
+	HtableStoredRow stored = htable_rowstore_get(modify->change->store, place);
+	HtableRowId row = htable_route_lock_id(modify, stored.key);
+	HtableRowId cell = htable_id_of_cell(row, stored.cells->family, stored.cells->qualifier);
+
+	MemoryContextSwitchTo(caller);
+	htable_rowlock_acquire_without_loan(cell, HTABLE_LOCK_WRITE);
+	return !htable_cell_was_deleted_since(htable_route_lock_id(modify, (rc_bytes) {0}), row, cell,
+										  modify->change->began_at);
+}
+
 TupleTableSlot *
 htableExecForeignDelete(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *slot,
 						TupleTableSlot *plan_slot)
@@ -264,7 +283,7 @@ htableExecForeignDelete(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 	HtableModify *modify = relinfo->ri_FdwState;
 	ItemPointerData place;
 
-	if (!find_place(modify, plan_slot, &place))
+	if (!find_place(modify, plan_slot, &place) || (modify->change->locks_cells && !lock_cell(modify, &place)))
 		return NULL;
 	change_row(modify, &(HtablePostponedRow) {.place = place});
 	show_row(modify, slot, plan_slot);

@@ -71,6 +71,8 @@ struct HtableChange
 	int			part_cells;		/* total number of cells in `parts` */
 	Size		part_bytes;		/* total size of the values that the conditions of `parts` compare */
 	uint64		group;			/* rc_action.group shared by the SQL rows of one HBase row that are sent separately */
+	bool		locks_cells;	/* Each part is a column, which the statement locks. */
+	HtableWritePosition began_at;	/* With locks_cells: the writes before the statement has read any cell. */
 };
 
 /* ---- route.c ---- */

@@ -154,8 +154,8 @@ htable_route_explain(const HtableModify *modify, ExplainState *es)
 
 /* ---- row locks ---- */
 
-static HtableRowId
-make_row_lock_id(const HtableModify *modify, rc_bytes key)
+HtableRowId
+htable_route_lock_id(const HtableModify *modify, rc_bytes key)
 {
 	return htable_rowlock_id(modify->apply->connection, modify->mapping->table_name, key);
 }
@@ -164,14 +164,14 @@ void
 htable_route_lock(const HtableModify *modify, rc_bytes row_key, int lock_modes)
 {
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
-		htable_rowlock_acquire(make_row_lock_id(modify, row_key), lock_modes);
+		htable_rowlock_acquire(htable_route_lock_id(modify, row_key), lock_modes);
 }
 
 bool
 htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row_key, int lock_modes, bool no_wait)
 {
 	return modify->mode != HTABLE_WRITE_TRANSACTION ||
-		htable_lock_row_provisionally(owner, make_row_lock_id(modify, row_key), lock_modes, no_wait);
+		htable_lock_row_provisionally(owner, htable_route_lock_id(modify, row_key), lock_modes, no_wait);
 }
 
 void
@@ -234,7 +234,7 @@ htable_route_reserve_batch(const HtableModify *modify, const rc_bytes *row_keys,
 		return;
 	rows = palloc_array(HtableRowId, n);
 	for (int i = 0; i < n; i++)
-		rows[i] = make_row_lock_id(modify, row_keys[i]);
+		rows[i] = htable_route_lock_id(modify, row_keys[i]);
 	(void) htable_route_reserve_together(modify, rows, n, lock_modes);
 }
 

@@ -8,6 +8,8 @@
  *
  * Two changes of a row conflict if they concern one column family.  If both are of shape "cells", they must concern
  * one cell.  Only COMMITs of this server are known, so other programs and mode "through" stay unnoticed.
+ *
+ * In any isolation level, the same writes tell a DELETE of a cell that another one has come first.
  */
 #include "pending.h"
 
@@ -26,12 +28,13 @@ typedef struct KnownWrite
 	uint64		number;			/* Its last place in the sequence of all writes. */
 } KnownWrite;
 
-/* Both tables are in TopTransactionContext, and NULL before the first read. */
+/* Both tables are in TopTransactionContext, and NULL until they are needed. */
 static struct
 {
 	HTAB	   *first_reads;
 	HTAB	   *writes;			/* A copy of the shared ring, which would have to be searched for each row. */
-	uint64		next_write;		/* The first write that has not been copied. */
+	uint64		first_write;	/* The copy has the writes from this one on, and before the next. */
+	uint64		next_write;
 }			known;
 
 /* ---- first reads ---- */
@@ -60,11 +63,7 @@ htable_note_read_without_snapshot(const char *table_name)
 	bool		found;
 
 	if (known.first_reads == NULL)
-	{
-		known.writes = make_table_by_id("htable_fdw concurrent writes", sizeof(KnownWrite));
-		known.next_write = position.nwrites;
 		known.first_reads = make_table_by_id("htable_fdw first reads", sizeof(FirstRead));
-	}
 	first = search_first_read(table_name, HASH_ENTER, &found);
 	if (!found)
 		first->position = position;
@@ -89,11 +88,19 @@ static bool
 copy_new_writes(uint64 since)
 {
 	uint64		end = htable_write_position().nwrites;
+	bool		copy_has_start = known.writes != NULL && known.first_write <= since && since <= known.next_write;
+	bool		copy_is_too_long = end - known.first_write > 2 * HTABLE_MAX_RECENT_WRITES;
 
 	if (end - since >= HTABLE_MAX_RECENT_WRITES)
 		return false;
-	if (end - known.next_write > HTABLE_MAX_RECENT_WRITES)
-		known.next_write = end - HTABLE_MAX_RECENT_WRITES;
+	if (!copy_has_start || copy_is_too_long)
+	{
+		HTAB	   *former = known.writes;
+
+		known.writes = make_table_by_id("htable_fdw concurrent writes", sizeof(KnownWrite));
+		known.first_write = known.next_write = since;
+		hash_destroy(former);
+	}
 	for (; known.next_write < end; known.next_write++)
 	{
 		HtableRowId id = htable_recent_write(known.next_write);
@@ -103,6 +110,23 @@ copy_new_writes(uint64 since)
 	return htable_write_position().nwrites - since < HTABLE_MAX_RECENT_WRITES;
 }
 
+/* Returns the number of writes up to the last one with this ID, or 0 if the copy has none. */
+static uint64
+count_writes_up_to(HtableRowId id)
+{
+	const KnownWrite *write = hash_search(known.writes, &id, HASH_FIND, NULL);
+
+	return write != NULL ? write->number + 1 : 0;
+}
+
+bool
+htable_cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell, HtableWritePosition since)
+{
+	if (!htable_row_may_be_written(table, row, since.clock) || !copy_new_writes(since.nwrites))
+		return false;
+	return count_writes_up_to(htable_id_of_deletion(cell)) > Max(since.nwrites, count_writes_up_to(cell));
+}
+
 /* ---- the test of a change ---- */
 
 typedef struct ChangedRow
@@ -110,24 +134,14 @@ typedef struct ChangedRow
 	HtableRowId id;
 	rc_netrow	net;			/* All changes of the transaction, since an UPDATE may follow its own INSERT. */
 	uint64		since;			/* The number of writes before the first read. */
-	bool		writes_are_unknown; /* The ring has been overwritten, so any part may have been written. */
-	bool		table_was_written;	/* A COMMIT has written rows that it could not name. */
+	bool		is_unknown;		/* Any part may have been written. */
 } ChangedRow;
-
-static bool
-is_among_writes(HtableRowId id, uint64 since)
-{
-	const KnownWrite *write = hash_search(known.writes, &id, HASH_FIND, NULL);
-
-	return write != NULL && write->number >= since;
-}
 
 /* Has the family been written as a whole, or in the part `within` it? */
 static bool
 was_written(const ChangedRow *row, HtableRowId family, HtableRowId within)
 {
-	return row->writes_are_unknown || row->table_was_written || is_among_writes(family, row->since) ||
-		is_among_writes(within, row->since);
+	return row->is_unknown || count_writes_up_to(family) > row->since || count_writes_up_to(within) > row->since;
 }
 
 /* As in a local table, an INSERT may follow another transaction's DELETE.  Its own condition finds any other write. */
@@ -190,6 +204,7 @@ htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pen
 	const FirstRead *first = search_first_read(table_name, HASH_FIND, NULL);
 	HtableRowId table;
 	ChangedRow	row;
+	bool		has_all_writes;
 
 	if (first == NULL)
 		return;
@@ -199,15 +214,16 @@ htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pen
 	if (!htable_row_may_be_written(table, row.id, first->position.clock) ||
 		!htable_get_net_change_of_row(pending, key, HTABLE_NEWEST, &row.net) || !rc_netrow_has_writes(&row.net))
 		return;
-	row.writes_are_unknown = !copy_new_writes(row.since);
-	row.table_was_written = is_among_writes(table, row.since);
+	has_all_writes = copy_new_writes(row.since);
+	/* The table's ID stands for the rows that a COMMIT could not name. */
+	row.is_unknown = !has_all_writes || count_writes_up_to(table) > row.since;
 	if (change_conflicts(&row, is_of_cells))
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not serialize access due to concurrent update"),
-				 !row.writes_are_unknown ? 0 :
+				 has_all_writes ? 0 :
 				 errdetail("This server has committed more than %d writes to HBase since the transaction first read "
 						   "table \"%s\", and no longer knows their rows.",
 						   HTABLE_MAX_RECENT_WRITES, htable_host_text(table_name)),
-				 !row.writes_are_unknown ? 0 : errhint("Use shorter transactions, or READ COMMITTED.")));
+				 has_all_writes ? 0 : errhint("Use shorter transactions, or READ COMMITTED.")));
 }

@@ -145,6 +145,12 @@ htable_id_of_part(HtableRowId whole, rc_bytes name)
 	return hash_bytes_extended(name.data, (int) name.len, whole);
 }
 
+static inline HtableRowId
+htable_id_of_cell(HtableRowId row, rc_bytes family, rc_bytes qualifier)
+{
+	return htable_id_of_part(htable_id_of_part(row, family), qualifier);
+}
+
 /*
  * Locks a row until the (sub)transaction ends.  A transaction that has reached its limit of
  * locks still waits for the row, but returns false instead of locking it.  Errors: 40P01, 55P03, 57014.
@@ -232,6 +238,13 @@ static inline HtableRowId
 htable_id_of_some_cell(HtableRowId family)
 {
 	return ~family;
+}
+
+/* Returns the ID that follows a cell's own in the ring if the write has deleted it. */
+static inline HtableRowId
+htable_id_of_deletion(HtableRowId cell)
+{
+	return ~cell;
 }
 
 /* Returns the logical clock of the stamps.  Only a session's first call can raise an error. */
@@ -432,6 +445,10 @@ extern bool htable_has_read_without_snapshot(void);
  */
 extern void htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key,
 									  bool is_of_cells);
+
+/* Is a deletion known to be the last write of a cell since then?  The IDs are those of its table, row and itself. */
+extern bool htable_cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell,
+										  HtableWritePosition since);
 
 extern void htable_lost_updates_at_end(void);
 

@@ -142,6 +142,19 @@ $db->do(sql($_)) for 'BEGIN', q{INSERT INTO c VALUES (@, 'a', 'ours'), (@, 'q', 
 $t->htool(put($hbase, $row, 'm', 'q', 'theirs'));
 is(state_of($db, 'COMMIT') . ', ' . stored(), '40001, q,theirs', "COMMIT does not replace another program's new cell");
 
+my $delete = q{DELETE FROM c WHERE k = @ AND q = 'q'};
+my $renew = "INSERT INTO c VALUES (@, 'q', 'new') $replace";
+for my $race ([ $delete, 'COMMIT', $delete, '0, ', 'of two DELETEs, only the first has the cell' ],
+	[ $delete, 'ROLLBACK', $delete, '1, ', '... or the second, after a ROLLBACK' ],
+	[ "$delete; $renew", 'COMMIT', $delete, '1, ', '... or both, if it was inserted again' ],
+	[ $renew, 'COMMIT', $delete, '1, ', 'DELETE waits for an upsert' ],
+	[ $delete, 'COMMIT', $renew, '1, q,new', 'an upsert waits for DELETE' ],
+	[ $delete, 'COMMIT', sprintf($claim, 'new'), '1, q,new', '... and so does an INSERT' ])
+{
+	new_row('old');
+	is(behind(@$race[ 0 .. 2 ]), $race->[3], $race->[4]);
+}
+
 new_row('old');
 my $again = q{DELETE FROM c WHERE k = @; INSERT INTO c VALUES (@, 'q', '%s')};
 is(behind(sprintf($again, 'first'), 'COMMIT', sprintf $again, 'second'), '1, q,second',

@@ -100,8 +100,8 @@ for my $theirs (sprintf($set_cell, 'a'), q{UPDATE inbox SET a = 'new' WHERE k = 
 }
 is(attempt('TABLE c', 'other: ' . sprintf($set_cell, 'a'), $_), '40001 at ' . s/ .*//r, "after a cell: $_")
 	for q{DELETE FROM c WHERE k = @ AND q = 'a'}, q{UPDATE inbox SET a = 'ours' WHERE k = @};
-is(attempt('TABLE c', q{DELETE FROM c WHERE k = @ AND q = 'a'}, 'other: ' . sprintf $set_cell, 'a'),
-	'40001 at COMMIT', 'a deleted cell that another session replaces before COMMIT');
+is(attempt('TABLE c', q{DELETE FROM c WHERE k = @ AND q = 'a'}, q{other: UPDATE inbox SET a = 'x' WHERE k = @}),
+	'40001 at COMMIT', 'a deleted cell that a table of rows replaces before COMMIT');
 
 # ---- what is no conflict ----
 
