@@ -92,7 +92,7 @@ ALTER FOREIGN TABLE t ADD COLUMN w text OPTIONS (column 'cf:v') DEFAULT 'x' NOT 
 SELECT attname, attfdwoptions FROM pg_attribute WHERE attrelid = 't'::regclass AND attname IN ('v', 'w', 'note') ORDER BY attnum;
 SELECT v, w, note FROM t WHERE id = 2;
 
--- a column keeps its cells when a migration renames it; ALTER FOREIGN TABLE says which cell it is to show
+-- a column keeps its cells when either statement renames it, also to the name of another cell
 ALTER TABLE t RENAME COLUMN v TO title;
 SELECT id, title FROM t WHERE id < 3 ORDER BY id;
 ALTER TABLE t RENAME COLUMN title TO "a:b";

@@ -107,7 +107,7 @@ ALTER TABLE f3 DROP at;
 CALL declare_table('f4', 'q text OPTIONS (column '':qualifier'')', ', shape ''cells''');
 ALTER TABLE f4 ADD n int;
 
--- RENAME TO and SET SCHEMA keep the HBase table; ALTER FOREIGN TABLE names another
+-- RENAME TO and SET SCHEMA keep the HBase table
 CREATE FOREIGN TABLE regress_migration_cells (id int OPTIONS (column ':key'), state text)
   SERVER migration_cells_hbase OPTIONS (key_prefix 't', family 'cf', encoding 'phoenix');
 BEGIN;
@@ -120,7 +120,7 @@ ALTER TABLE "not for HBase" SET SCHEMA public;
 SELECT * FROM public."not for HBase";
 ROLLBACK;
 
--- a declaration that shows another column's cell says so, and a generated column does so only in a map
+-- a declaration gets its own cell if another column has that of its name, and warns if a map has it
 CALL declare_table('G', 'qty int, total int, s text');
 INSERT INTO "G" VALUES (1, 2, 777, 'kept');
 ALTER TABLE "G" RENAME total TO old_total;
@@ -132,6 +132,23 @@ SELECT * FROM "G";
 ALTER TABLE "G" ADD n int OPTIONS (column 'n2') NOT NULL DEFAULT 1;
 CALL declare_table('M', 'qty int, rest jsonb OPTIONS (column ''cf:t*'')');
 ALTER FOREIGN TABLE "M" ADD total int GENERATED ALWAYS AS (qty * 10) STORED;
+ALTER FOREIGN TABLE "M" RENAME total TO old_total;
+ALTER FOREIGN TABLE "M" ADD total int;
+
+-- ALTER FOREIGN TABLE keeps the values of renamed columns too: with swapped names, and beside a new one of the old name
+CALL declare_table('R', 'a text, b text');
+CALL declare_table('Reader', 'a text, b text');
+INSERT INTO "R" VALUES (1, 'first', 'second');
+ALTER FOREIGN TABLE "R" RENAME a TO c;
+ALTER FOREIGN TABLE "R" RENAME b TO a;
+ALTER FOREIGN TABLE "R" RENAME c TO b;
+SELECT a, b FROM "R";
+ALTER FOREIGN TABLE "R" RENAME b TO old;
+ALTER FOREIGN TABLE "R" RENAME a TO older;
+ALTER FOREIGN TABLE "R" ADD a text, ADD b text;
+UPDATE "R" SET a = 'new', b = 'new', old = upper(old);
+TABLE "R";
+TABLE "Reader";
 
 -- a new column adds no rows, by its family or by its versions
 CALL declare_table('O', 'v text');

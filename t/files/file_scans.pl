@@ -92,7 +92,7 @@ is($lake->outcome('SELECT id FROM arrived FOR UPDATE'), '1', 'FOR UPDATE locks n
 $db->do("ALTER TABLE arrived ADD gone int, ADD name text; ALTER TABLE arrived DROP gone, ALTER id TYPE numeric");
 is($lake->outcome('SELECT arrived, tableoid::regclass FROM arrived'), '(1,)|arrived',
 	'ALTER TABLE changes only the declaration');
-$db->do('ALTER TABLE arrived RENAME id TO renamed');
+$db->do('ALTER FOREIGN TABLE arrived RENAME id TO renamed');
 is($lake->outcome('SELECT renamed FROM arrived'), 1, '... and a renamed column keeps its field');
 $db->do('ALTER TABLE arrived RENAME renamed TO id');
 

@@ -189,11 +189,11 @@ sub create_index
 
 # ---- statements ----
 
-# Runs an ALTER TABLE, unless the foreign table refuses it.
+# Runs an ALTER TABLE, unless the foreign table refuses it.  That table may get another $statement.
 sub alter_both
 {
-	my ($subcommand) = @_;
-	return 0 unless only_foreign("ALTER TABLE t $subcommand", qw(0A000 55000));
+	my ($subcommand, $statement) = @_;
+	return 0 unless only_foreign(($statement // 'ALTER TABLE') . " t $subcommand", qw(0A000 55000));
 	$seen{'ALTER TABLE'}++;
 	$local->do("ALTER TABLE t $subcommand");
 	# A new type or a domain rewrites the twin, which older snapshots then see empty.  NOT NULL does not hold for them.
@@ -201,12 +201,35 @@ sub alter_both
 	return 1;
 }
 
+# Renames a column, whose cell only its name may give.  A new column may then take that name.
+sub rename_column
+{
+	my ($d) = @_;
+	my @columns = grep { $_->{name} =~ /^[cn]/ && !$_->{is_surplus} } @{ $d->{columns} };
+	my @by_name = grep { ($_->{options}{column} // '') eq "a:$_->{name}" && !$_->{options}{element} } @columns;
+	my $column = pick(@by_name ? @by_name : @columns) or return;
+	my ($old_name, $new_name) = ($column->{name}, 'n' . ++$d->{names});
+	return if grep { ($_->{generated} // '') =~ /\b$old_name\b/ } @{ $d->{columns} };
+	# The previous release, which a meter may run, loses the values with ALTER FOREIGN TABLE.
+	my $statement = $d->{name} eq 't' && !$meter && chance(0.7) ? 'ALTER FOREIGN TABLE' : 'ALTER TABLE';
+	only_foreign("ALTER FOREIGN TABLE $d->{name} ALTER $old_name OPTIONS (DROP column)", qw(42704 0A000 55000))
+		if @by_name && $old_name =~ /^c/ && !$meter;
+	return unless alter_both("RENAME $old_name TO $new_name", $statement);
+	$column->{name} = $new_name;
+	$seen{"RENAME by $statement"}++;
+	return if !@by_name || chance(0.5);
+	my $added = random_cell($old_name, type => 'int4', collate => 0);
+	return unless alter_both('ADD ' . column_definition($added, 0), $statement);
+	$seen{'ADD of a former name'}++;
+	return push @{ $d->{columns} }, { %$added, options => { column => 'a:unknown' } };
+}
+
 sub alter
 {
 	my ($d) = @_;
 	my $name = 'n' . ++$d->{names};
 	my $any = pick(grep { $_->{name} =~ /^[cn]/ && !$_->{is_surplus} } @{ $d->{columns} });
-	my $kind = pick('add', 'default', $any ? qw(drop rename null type) : ());
+	my $kind = pick('add', 'default', $any ? qw(drop null type) : ());
 	if ($kind =~ /add|default/)
 	{
 		return if $d->{shape} eq 'cells';
@@ -217,7 +240,6 @@ sub alter
 	}
 	return if grep { ($_->{generated} // '') =~ /\b$any->{name}\b/ } @{ $d->{columns} };
 	forget_columns($d, $any) if $kind eq 'drop' && only_foreign("ALTER TABLE t DROP $any->{name}", '0A000');
-	$any->{name} = $name if $kind eq 'rename' && alter_both("RENAME $any->{name} TO $name");
 	alter_both("ALTER $any->{name} " . ($any->{needed} ? pick('SET', 'DROP') : 'DROP') . ' NOT NULL')
 		if $kind eq 'null';
 	alter_both("ALTER $any->{name} TYPE varchar") if $kind eq 'type' && $any->{type} eq 'text';
@@ -333,6 +355,7 @@ sub try_declaration
 		both($_) for $step == $analyzed_at ? column_sweep($d) : ();
 		vary_settings() if !$meter && $step % 8 == 0;
 		alter($d) if chance(0.04);
+		rename_column($d) if chance(0.02);
 		inspect($d) if chance(0.04);
 		query($d) and next if chance(0.6);
 		$d->{options}{write_mode} eq 'transaction' && chance(0.25) ? transaction($d) : write_rows($d);

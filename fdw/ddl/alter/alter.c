@@ -74,19 +74,6 @@ executed_ddl_commands(void)
 
 /* ---- RENAME ---- */
 
-/* Warns that a column renamed by ALTER FOREIGN TABLE now maps to another cell or field, unless an option names it. */
-static void
-warn_of_remapped_column(const RenameStmt *stmt, Oid relid, AttrNumber attnum)
-{
-	if (htable_migrate_get_option(relid, attnum, "column") == NULL &&
-		htable_option_key_place(htable_migrate_get_option(relid, 0, "key"), stmt->newname) < 0)
-		ereport(WARNING,
-				(errmsg("column \"%s\" of foreign table \"%s\" no longer shows the %s \"%s\"",
-						stmt->newname, get_rel_name(relid), htable_is_file_table(relid) ? "field" : "cell",
-						stmt->subname),
-				 errhint("To keep its values, rename it back, and then rename it with ALTER TABLE.")));
-}
-
 static void
 adjust_options_to_column_rename(const RenameStmt *stmt, Oid renamed)
 {
@@ -105,28 +92,11 @@ adjust_options_to_column_rename(const RenameStmt *stmt, Oid renamed)
 		/* A virtual column has no cell. */
 		if (get_attgenerated(relid, attnum) != '\0' && get_attgenerated(relid, attnum) != ATTRIBUTE_GENERATED_STORED)
 			continue;
-		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE &&
-			!htable_table_was_moved_to_hbase(relid) && htable_load_index_definitions(relid) == NIL &&
-			htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX) == NIL)
-			warn_of_remapped_column(stmt, relid, attnum);
-		else if (htable_is_file_table(relid))
+		if (htable_is_file_table(relid))
 			htable_keep_file_field_after_rename(relid, attnum, stmt->subname);
 		else
 			htable_keep_cell_after_rename(relid, attnum, stmt->subname);
 	}
-}
-
-static void
-adjust_options_to_table_rename(const RenameStmt *stmt, Oid relid)
-{
-	htable_require_complete_upgrade();
-	if (stmt->renameType != OBJECT_FOREIGN_TABLE || htable_table_was_moved_to_hbase(relid))
-		htable_keep_hbase_table_after_rename(relid, stmt->relation->relname);
-	else if (htable_migrate_get_option(relid, 0, "table_name") == NULL)
-		ereport(WARNING,
-				(errmsg("foreign table \"%s\" no longer shows the HBase table \"%s\"",
-						stmt->newname, stmt->relation->relname),
-				 errhint("To keep its rows, set its option \"table_name\".")));
 }
 
 static void
@@ -145,7 +115,10 @@ migrate_after_rename(const RenameStmt *stmt)
 		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX ||
 				  stmt->renameType == OBJECT_FOREIGN_TABLE) &&
 				 htable_is_hbase_foreign_table(renamed))
-			adjust_options_to_table_rename(stmt, renamed);
+		{
+			htable_require_complete_upgrade();
+			htable_keep_hbase_table_after_rename(renamed, stmt->relation->relname);
+		}
 	}
 }
 

@@ -382,6 +382,17 @@ check_cell_not_in_map_column(const HtableMigration *migration, const char *name,
 	}
 }
 
+/* Maps an added column to a cell that nobody has used.  `specs` are the cells of the other columns. */
+static void
+assign_unused_cell(const HtableMigration *migration, AttrNumber attnum, const char *name, List *specs)
+{
+	Oid			relid = RelationGetRelid(migration->rel);
+	char	   *qualifier = make_random_unused_qualifier(name);
+
+	check_cell_not_in_map_column(migration, name, specs, parse_cell_spec(prefix_with_default_family(relid, qualifier)));
+	htable_migrate_set_option(relid, attnum, "column", qualifier);
+}
+
 /* Gives an added column the encoding "text" if the table's encoding does not support its type. */
 static void
 choose_added_column_encoding(const HtableMigration *migration, AttrNumber attnum)
@@ -415,17 +426,29 @@ htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum)
 	if (any_cell_spec_covers_cell(relid, specs, cell) ||
 		any_cell_spec_covers_cell(relid, split_table_option_into_list(relid, "former_columns"), cell) ||
 		(marker != NULL && any_cell_spec_covers_cell(relid, list_make1(pstrdup(marker)), cell)))
-	{
-		char	   *qualifier = make_random_unused_qualifier(name);
-
-		check_cell_not_in_map_column(migration, name, specs,
-									 parse_cell_spec(prefix_with_default_family(relid, qualifier)));
-		htable_migrate_set_option(relid, attnum, "column", qualifier);
-	}
+		assign_unused_cell(migration, attnum, name, specs);
 	choose_added_column_encoding(migration, attnum);
 }
 
-/* Every INSERT writes a stored generated column, so it gets a cell of its own, unless a map covers that cell too. */
+static bool
+is_cell_of_single_column(List *specs, CellSpec cell)
+{
+	ListCell   *lc;
+
+	foreach(lc, specs)
+	{
+		CellSpec	spec = parse_cell_spec(lfirst(lc));
+
+		if (!spec.is_map && cell_spec_covers_cell(spec, cell))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A column whose name is the cell of another one, as after a RENAME, gets its own, since a write would change both.
+ * A member of a map may be meant, and the map would cover any other cell of that name too.
+ */
 void
 htable_check_column_cell_is_unique(HtableMigration *migration, AttrNumber attnum)
 {
@@ -434,17 +457,13 @@ htable_check_column_cell_is_unique(HtableMigration *migration, AttrNumber attnum
 	const char *name = pstrdup(NameStr(att->attname));
 	CellSpec	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
 	List	   *specs = cell_specs_in_use(migration, attnum);
-	bool		is_shared = any_cell_spec_covers_cell(relid, specs, cell);
-	const char *own_qualifier;
 
 	if (compat_attribute_is_virtual(att) || htable_migrate_get_option(relid, attnum, "column") != NULL ||
 		column_is_in_key_option(relid, name))
 		return;
-	own_qualifier = make_random_unused_qualifier(name);
-	if (is_shared && att->attgenerated != '\0' &&
-		!any_cell_spec_covers_cell(relid, specs, parse_cell_spec(prefix_with_default_family(relid, own_qualifier))))
-		htable_migrate_set_option(relid, attnum, "column", own_qualifier);
-	else if (is_shared)
+	if (is_cell_of_single_column(specs, cell))
+		assign_unused_cell(migration, attnum, name, specs);
+	else if (any_cell_spec_covers_cell(relid, specs, cell))
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" shows the same cell as another column",
 						name, RelationGetRelationName(migration->rel)),

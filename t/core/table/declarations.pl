@@ -98,6 +98,7 @@ note explain \%seen;
 my $is_representative = $declarations >= ($seed == 1 && $first == 1 ? 60 : 500);
 cmp_ok($seen{$_} // 0, '>', 0, "the run has met: $_") for !$is_representative ? () :
 	(map({"shape $_"} qw(row versions cells)), 'only keys', 'no key', 'partition', 'index', 'bulk load', 'ALTER TABLE',
+		'RENAME by ALTER FOREIGN TABLE', 'ADD of a former name',
 		qw(INSERT UPDATE DELETE), 'SQLSTATE 23505', 'large values', 'wide rows', 'sparse columns', 'packed');
 ok($seen{'old rows'}, 'queries in old snapshots have differed from the current rows') if $ENV{HTABLE_TEST_MVCC};
 cmp_ok($seen{rows}, '>', $seen{'no rows'} // 0, 'most statements have found rows') if $is_representative;

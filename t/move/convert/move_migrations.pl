@@ -157,10 +157,8 @@ $db->do(q{CREATE FOREIGN TABLE declared (k text, s state, v text OPTIONS (column
 	. q{ SERVER hbase OPTIONS (family 'd', key 'k')});
 like(said(q{ALTER TYPE state RENAME VALUE 'x' TO 'y'}), qr/"declared" may have values/,
 	'the change of a type warns of other tables');
-like(said('ALTER FOREIGN TABLE declared RENAME s TO z'), qr/no longer shows the cell "s"/,
-	'so does a rename that changes the cell');
-is(said('ALTER FOREIGN TABLE declared RENAME k TO id; ALTER FOREIGN TABLE declared RENAME v TO w'), q{},
-	'... and no other');
+is(said(join '; ', map {"ALTER FOREIGN TABLE declared RENAME $_"} 's TO z', 'k TO id', 'v TO w'), q{},
+	'a rename has nothing to warn of');
 if ($db->{pg_server_version} >= 180_000)
 {
 	is(trial("ALTER FOREIGN TABLE item ADD h int OPTIONS (column '$_') GENERATED ALWAYS AS (k % 4); TABLE item"),
