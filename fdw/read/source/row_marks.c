@@ -31,6 +31,9 @@ typedef struct RowLockStage
 	bool		reserves_early;
 	bool		all_reserved;	/* All rows read so far were provisionally locked (reserved) before they were read. */
 	uint64		reservation;	/* ID of the provisional lock (reservation) that covers the first row read. */
+	/* For a locking clause, the keys under which a row can qualify. */
+	bool		reads_ranges;	/* Any key may do. */
+	StringInfoData listed_rows;	/* Otherwise, an HtableRowId for each key that the conditions have listed. */
 } RowLockStage;
 
 /* ---- reservations ---- */
@@ -114,7 +117,11 @@ row_lock_stage_begin(HtableSource *source)
 	if (locked && estate->es_epq_active == NULL)
 		marks->mark = ExecFindRowMark(estate, ((ForeignScan *) desc->node->ss.ps.plan)->scan.scanrelid, true);
 	if (marks->mark != NULL)
+	{
 		marks->mark->ermExtra = marks;
+		marks->reads_ranges = !htable_plan_flag(desc, HTABLE_PRIVATE_POINTS);
+		initStringInfo(&marks->listed_rows);
+	}
 	marks->reserves_early = marks->all_reserved = writes_at_commit &&
 		(!locked || (marks->mark != NULL && why_cannot_lock_before_read(desc->mapping, marks->mark) == NULL));
 }
@@ -148,6 +155,19 @@ make_row_lock_id(const RowLockStage *marks, rc_bytes key)
 	return htable_rowlock_id(marks->source.desc->connection, marks->mapping->table_name, key);
 }
 
+static bool
+lists_single_keys(const rc_read *read)
+{
+	for (size_t i = 0; i < read->nranges; i++)
+	{
+		const rc_range *range = &read->ranges[i];
+
+		if (!range->start_inclusive || !range->stop_inclusive || !rc_bytes_equal(range->start, range->stop))
+			return false;
+	}
+	return true;
+}
+
 /*
  * Provisionally locks (reserves) the rows of a read that lists single keys. Returns false unless all are reserved.
  * UPDATE and DELETE wait for locks here, which saves a second read of a busy row; FOR UPDATE and FOR SHARE wait
@@ -158,13 +178,8 @@ reserve_row_locks_for_keys(const RowLockStage *marks, const rc_read *read)
 {
 	const void *owner = marks->mark != NULL ? locking_clause_owner_id(marks->estate) : marks->estate;
 
-	for (size_t i = 0; i < read->nranges; i++)
-	{
-		const rc_range *range = &read->ranges[i];
-
-		if (!range->start_inclusive || !range->stop_inclusive || !rc_bytes_equal(range->start, range->stop))
-			return false;
-	}
+	if (!lists_single_keys(read))
+		return false;
 	for (size_t i = 0; i < read->nranges; i++)
 	{
 		if (!htable_lock_row_provisionally(owner, make_row_lock_id(marks, read->ranges[i].start), row_lock_mode(marks),
@@ -172,6 +187,18 @@ reserve_row_locks_for_keys(const RowLockStage *marks, const rc_read *read)
 			return false;
 	}
 	return true;
+}
+
+static void
+note_listed_rows(RowLockStage *marks, const rc_read *read)
+{
+	marks->reads_ranges |= !lists_single_keys(read);
+	for (size_t i = 0; i < read->nranges && !marks->reads_ranges; i++)
+	{
+		HtableRowId row = make_row_lock_id(marks, read->ranges[i].start);
+
+		appendBinaryStringInfo(&marks->listed_rows, (const char *) &row, sizeof(row));
+	}
 }
 
 static bool
@@ -185,7 +212,9 @@ row_lock_stage_open(HtableSource *source, HtableRequest *request)
 	request->wants_current_rows = marks->all_reserved && !IsolationUsesXactSnapshot();
 	if (marks->reserves_early && marks->mark != NULL && marks->reservation == 0)
 		marks->reservation = htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate));
-	if (marks->reserves_early && marks->mark == NULL)
+	if (marks->mark != NULL)
+		note_listed_rows(marks, &request->read);
+	if (marks->reserves_early || marks->mark != NULL)
 		htable_rowstore_begin_read(source->desc->decoder->store, source, htable_write_clock());
 	return htable_source_open(source->input, request);
 }
@@ -297,6 +326,17 @@ htable_decode_reread_row(const HtableStoredRow *stored, const rc_row *row, Tuple
 		return true;
 	current = htable_rowstore_get(marks->decoder->store, &slot->tts_tid);
 	return stored_rows_differ(marks, stored, &current);
+}
+
+void
+htable_raise_moved_row(const HtableMapping *mapping)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			 errmsg("could not serialize access due to concurrent update"),
+			 errdetail("Another transaction has changed the row key of a row of foreign table \"%s\".",
+					   mapping->relname),
+			 errhint("The transaction might succeed if retried.")));
 }
 
 /* ---- the conditions of COMMIT ---- */
@@ -446,6 +486,23 @@ row_changed_by_own_transaction(const RowLockStage *marks, rc_bytes key)
 	return pending != NULL && htable_pending_changed_since(pending, key, marks->estate->es_snapshot->curcid);
 }
 
+/* May the row have got a new key since it was read, under which the scan would return it?  Both keys are stamped. */
+static bool
+row_may_qualify_under_new_key(const RowLockStage *marks, HtableRowId row, uint64 read_at)
+{
+	HtableRowId table = make_row_lock_id(marks, (rc_bytes) {0});
+	const HtableRowId *listed = (const HtableRowId *) marks->listed_rows.data;
+
+	if (!htable_row_may_be_moved(table, row, read_at))
+		return false;
+	for (size_t i = 0; i < marks->listed_rows.len / sizeof(HtableRowId); i++)
+	{
+		if (listed[i] != row && htable_row_may_be_moved(table, listed[i], read_at))
+			return true;
+	}
+	return marks->reads_ranges;
+}
+
 /* Locks the row and stores its current version in the slot.  Leaves the slot empty if the row must be skipped. */
 static void
 lock_and_refetch_row(RowLockStage *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bool *updated)
@@ -476,6 +533,10 @@ lock_and_refetch_row(RowLockStage *marks, const HtableStoredRow *stored, TupleTa
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not serialize access due to concurrent update")));
+	/* SKIP LOCKED may omit the row, as it would have done while the writer held it. */
+	if (*updated && marks->mark->waitPolicy != LockWaitSkip &&
+		row_may_qualify_under_new_key(marks, id, stored->read_at))
+		htable_raise_moved_row(marks->mapping);
 	if (TTS_EMPTY(slot))
 		return;
 	htable_rowlock_acquire(id, row_lock_mode(marks));

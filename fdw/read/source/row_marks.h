@@ -33,6 +33,9 @@ extern const rc_row *htable_reread_rows(HtableSource *reader, const rc_bytes *ke
 /* Stores such a version in the slot, with a new ctid, or clears the slot.  Returns whether the row has changed. */
 extern bool htable_decode_reread_row(const HtableStoredRow *stored, const rc_row *row, TupleTableSlot *slot);
 
+/* Raises 40001 for a row that may still qualify under a new key, which nothing records. */
+extern void htable_raise_moved_row(const HtableMapping *mapping) pg_attribute_noreturn();
+
 extern RowMarkType htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength);
 extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum rowid, TupleTableSlot *slot, bool *updated);
 

@@ -231,11 +231,7 @@ recheck(CurrentRows *rows, const Candidate *row, TupleTableSlot *slot, int lock_
 	}
 	/* The row may still qualify under its new key, which nothing records.  PostgreSQL does the same for partitions. */
 	if (htable_row_may_be_moved(table_id_of(row->modify), row->id, row->stored.read_at))
-		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not serialize access due to concurrent update"),
-				 errdetail("Another transaction has changed the row key of a row of foreign table \"%s\".",
-						   row->modify->mapping->relname)));
+		htable_raise_moved_row(row->modify->mapping);
 	if (TTS_EMPTY(current))
 		return NULL;
 	/* As in a local table, the row stays locked even if it fails the recheck. */

@@ -183,6 +183,16 @@ like(race(far => 'plain', $_, $double, [$add]), qr/SQLSTATE 40001/, "the conflic
 	map { "SET TRANSACTION ISOLATION LEVEL $_" } 'REPEATABLE READ', 'SERIALIZABLE';
 like(race(far => 'plain', '', $double, ['UPDATE T SET line = 9 WHERE cart = 1 AND line = 2']), qr/^SQLSTATE 40001/,
 	'a row with a new key is not skipped silently');
+my $moves = ['UPDATE T SET line = 9 WHERE cart = 1 AND line = 2'];
+for my $table (qw(plain exclusive parted))
+{
+	like(race(far => $table, '', "SELECT line FROM T WHERE cart = 1 AND $_", $moves), qr/^SQLSTATE 40001/,
+		"$table: nor by $_") for 'n = 2 FOR UPDATE', 'n = 2 FOR KEY SHARE', 'line IN (2, 9) FOR SHARE';
+	my $locks = 'SELECT line FROM T WHERE cart = 1 AND';
+	is(race(far => $table, '', @$_), race(near => $table, '', @$_), "$table: it is skipped by $_->[0] after $_->[1][0]")
+		for (map { [ "$locks $_", $moves ] } 'line = 2 FOR UPDATE', 'line IN (2, 3) FOR UPDATE',
+			'n < 4 FOR UPDATE SKIP LOCKED'), [ "$locks n < 4 FOR UPDATE", ['DELETE FROM T WHERE line = 2'] ];
+}
 refill($first, 'plain');
 $first->do(q{BEGIN; UPDATE plain SET n = 0 WHERE note = 'old'});
 $t->htool(put($hbase{small}, "plain.\x80\0\0\1\x80\0\0\1", 'f', 'note', 'outside'));
