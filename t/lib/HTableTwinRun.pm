@@ -69,11 +69,21 @@ sub only_foreign
 	die 'foreign: ', $foreign->errstr, "\n";
 }
 
+# Has the foreign table refused to lose a TTL or versions, which the twin lacks?  Only families a and c have several.
+sub keeps_history
+{
+	my $error = $foreign->state eq '0A000' ? $foreign->errstr : '';
+	return $error =~ /would lose its (?:TTL|older versions.*family "[ac]")/s
+		|| ($error =~ /cannot write two versions/ && $local->ping > 1);
+}
+
 # Runs a statement on both tables, and returns whether it has succeeded.  The twin may need another form of it.
 sub both
 {
 	my ($sql, $for_twin) = @_;
-	my ($expected, $found) = (outcome($local, $for_twin // $sql), foreign_outcome($sql));
+	my $found = foreign_outcome($sql);
+	$for_twin = 'DO $$ BEGIN RAISE feature_not_supported; END $$' if keeps_history();
+	my $expected = outcome($local, $for_twin // $sql);
 	die join("\n", map { substr $_, 0, SHOWN_LENGTH }
 		"local: $expected", $local->errstr // (), "foreign: $found", $foreign->errstr // ()), "\n"
 		if $found ne $expected || $found =~ /^SQLSTATE (?:XX|42|08)/;

@@ -181,6 +181,7 @@ drop_as_read(const HtableModify *modify, const TupleTableSlot *slot, const Datum
 {
 	const HtableMapping *mapping = modify->mapping;
 	const HtableColumn *about;
+	bool		applies_to_copy;
 
 	attnos = without_as_read(modify, slot, values, nulls, attnos, HTABLE_COLUMN_KEY);
 	attnos = without_as_read(modify, slot, values, nulls, attnos, HTABLE_COLUMN_TIMESTAMP);
@@ -189,7 +190,10 @@ drop_as_read(const HtableModify *modify, const TupleTableSlot *slot, const Datum
 	about = find_kind(mapping, attnos, HTABLE_COLUMN_TIMESTAMP, HTABLE_COLUMN_TTL);
 	if (about == NULL)
 		return without_as_read(modify, slot, values, nulls, attnos, HTABLE_COLUMN_MAP);
-	if (find_kind(mapping, attnos, HTABLE_COLUMN_CELL, HTABLE_COLUMN_MAP) == NULL)
+	/* Under a new key all cells are written, and get the TTL.  They do not get the timestamp. */
+	applies_to_copy = htable_update_moves(modify, attnos) &&
+		find_kind(mapping, attnos, HTABLE_COLUMN_TIMESTAMP, HTABLE_COLUMN_TIMESTAMP) == NULL;
+	if (find_kind(mapping, attnos, HTABLE_COLUMN_CELL, HTABLE_COLUMN_MAP) == NULL && !applies_to_copy)
 		refuse_alone(mapping, about);
 	return attnos;
 }

@@ -5,6 +5,9 @@
  *
  * The copy has the condition that every cell of the row is unchanged, and that no cell was added.
  *
+ * Only the newest values can be copied: HBase returns no cell's TTL, and a delete marker at the new key would hide
+ * versions with their old timestamps.  So a row that would lose either is refused.
+ *
  * The new key may belong to a row that moves away later in the statement, as with SET k = k + 1.
  * So duplicate keys are checked when the statement ends.
  */
@@ -15,7 +18,8 @@ static const rc_net_families all_families = {.all = true};
 /* A row with the cells of all families, whichever the foreign table declares. */
 typedef struct RowWithAllFamilies
 {
-	rc_row		stored;			/* the cells in HBase */
+	rc_row		stored;			/* the cells in HBase, with at least two versions of a column that has several */
+	rc_netrow	changes;		/* the transaction's changes before the command */
 	rc_row		alive;			/* the cells that the command sees, without those that row_ttl hides */
 } RowWithAllFamilies;
 
@@ -24,7 +28,7 @@ typedef struct RowWithAllFamilies
  * or all of those families' cells if the row has expired.
  */
 static void
-drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, RowWithAllFamilies *row)
+drop_expired_cells(const HtableMapping *mapping, RowWithAllFamilies *row)
 {
 	rc_net_families declared = htable_declared_families(mapping);
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * (row->alive.ncells + 1), MCXT_ALLOC_HUGE);
@@ -33,7 +37,7 @@ drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, RowWithAl
 	bool		ended;
 	int64		since;
 
-	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, net, &row->stored,
+	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &row->changes, &row->stored,
 																	&declared, SIZE_MAX, 0, PG_INT64_MAX, &shown));
 	htable_row_keep_marker_versions(mapping, &shown);
 	ended = htable_row_has_ended(mapping, &shown, htable_row_now(PG_INT64_MAX));
@@ -55,22 +59,22 @@ read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 {
 	HtableMapping whole = *modify->mapping;
 	const HtablePending *pending = htable_pending_find(whole.serverid, whole.table_name);
-	rc_netrow	net = {.ncells = 0};
 	RowWithAllFamilies row = {.alive = {key}};
 
 	whole.families = NULL;
 	whole.nfamilies = 0;
 	whole.row_ttl = 0;
+	whole.max_versions = 2;
 	if (pending != NULL)
-		(void) htable_get_net_change_of_row(pending, key, before, &net);
-	if (net.nversions > 0 || modify->mapping->row_ttl > 0)
+		(void) htable_get_net_change_of_row(pending, key, before, &row.changes);
+	if (row.changes.nversions > 0 || modify->mapping->row_ttl > 0)
 		whole.max_versions = RC_ALL_VERSIONS;
 	row.stored = *htable_read_rows_as_of_command(modify->apply->connection, &whole, NULL, NIL, NULL, before, &key,
 												 1, &modify->apply->lookups);
-	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &net, &row.stored,
+	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &row.changes, &row.stored,
 																	&all_families, 1, 0, PG_INT64_MAX, &row.alive));
 	if (modify->mapping->row_ttl > 0)
-		drop_expired_cells(modify->mapping, &net, &row);
+		drop_expired_cells(modify->mapping, &row);
 	return row;
 }
 
@@ -119,9 +123,10 @@ is_unchanged_since_read(const HtableModify *modify, const HtableStoredRow *store
 
 /*
  * Sets change->cells to the complete new row: the written cells, and the old cells that are not overwritten or deleted.
+ * `ttl` applies to the declared families; the cells of others may be meant to stay.
  */
 static void
-copy_unchanged_cells_to_new_row(const rc_row *old, rc_netrow *change)
+copy_unchanged_cells_to_new_row(const HtableMapping *mapping, const rc_row *old, int64 ttl, rc_netrow *change)
 {
 	rc_net_cell *cells;
 	int64		now = htable_instant_now();
@@ -137,12 +142,82 @@ copy_unchanged_cells_to_new_row(const rc_row *old, rc_netrow *change)
 	{
 		rc_net_cell cell = {old->cells[i].family, old->cells[i].qualifier, old->cells[i].value, -1, now, 0};
 
+		if (htable_mapping_reads_family(mapping, cell.family))
+			cell.ttl = ttl;
 		if (bsearch(&cell, change->cells, change->ncells, sizeof(rc_net_cell), htable_column_order) == NULL)
 			cells[n++] = cell;
 	}
 	htable_sort_net_cells(cells, n);
 	change->cells = cells;
 	change->ncells = n;
+}
+
+/* A trigger may have set the TTL.  A NULL that the statement assigns means that the new row is to stay. */
+static void
+refuse_loss_of_ttl(const HtableModify *modify, const HtableRow *new)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	if (mapping->ttl != NULL && new->ttl == 0 && !bms_is_member(mapping->ttl->attnum, modify->change->set))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("a new key for a row of foreign table \"%s\" would lose its TTL", mapping->relname),
+				 errdetail("The row is written again, and HBase does not return the TTL of a cell."),
+				 errhint("Also set column \"%s\", to NULL if the row is not to expire.", mapping->ttl->name)));
+}
+
+/* Does the past of a deleted row stay visible?  Where HBase hides the settings, delete_timestamp 'now' says so. */
+static bool
+family_keeps_past(HtableModify *modify, rc_bytes name)
+{
+	HtableDeleteTimestamp option = modify->mapping->options->delete_timestamp;
+	const HtableFamily *family;
+
+	if (option != HTABLE_DELETE_TIMESTAMP_NOW)
+		return htable_markers_have_delete_time(modify->apply, option, name);
+	family = htable_modify_find_family(modify, name);
+	return family == NULL || family->keep_deleted != RC_KEEP_DELETED_FALSE;
+}
+
+/* Would the older versions of this cell be lost, if the row `new` replaced its row? */
+static bool
+needs_older_versions(HtableModify *modify, const rc_netrow *new, const rc_cell *cell)
+{
+	const HtableMapping *mapping = modify->mapping;
+	bool		only_marks_row = htable_cell_is_marker(mapping, cell) && !htable_cell_is_declared(mapping, cell);
+
+	/* NULL deletes the versions in any case. */
+	return !only_marks_row && rc_net_find_cell(new, cell->family, cell->qualifier) != NULL &&
+		!family_keeps_past(modify, cell->family);
+}
+
+static void
+refuse_loss_of_versions(HtableModify *modify, const RowWithAllFamilies *old, const rc_netrow *new)
+{
+	rc_netrow	changes = old->changes;
+	rc_row		history = {old->alive.key};
+
+	/* An uncommitted value would look like a second version even in a family that keeps only one. */
+	changes.ncells = 0;
+	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &changes, &old->stored,
+																	&all_families, 2, 0, PG_INT64_MAX, &history));
+	for (size_t i = 1; i < history.ncells; i++)
+	{
+		const rc_cell *cell = &history.cells[i];
+		const rc_cell *before = cell - 1;
+
+		if (htable_name_compare(before->family, before->qualifier, cell->family, cell->qualifier) == 0 &&
+			needs_older_versions(modify, new, cell))
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("a new key for a row of foreign table \"%s\" would lose its older versions",
+							modify->mapping->relname),
+					 errdetail("Key %s has several versions of a cell in column family \"%s\".",
+							   htable_key_show(modify->mapping, history.key),
+							   htable_show_bytes((const char *) cell->family.data, cell->family.len)),
+					 errhint("Insert the new row, or its versions through a foreign table with shape 'versions', "
+							 "and delete the old row.")));
+	}
 }
 
 /* Returns the entry for a key to which the statement has moved a row, or NULL. */
@@ -206,13 +281,15 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	htable_rows_init(&rows);
 	htable_encode_changes(encoder, slot, &stored, &rows);
 	htable_rows_fix(&rows);
+	refuse_loss_of_ttl(modify, &rows.rows[0]);
 	old = read_all_families(modify, stored.key, modify->command);
 	if (!is_unchanged_since_read(modify, &stored, &old.alive))
 		htable_change_raise_conflict(modify, stored.key);
 	htable_net_make(encoder, &rows.rows[0], old.alive.cells, (int) old.alive.ncells, &change.net);
 	if (rows.rows[0].has_own_time)
 		htable_update_check_visible(modify, &change.net, &old.alive, -1);
-	copy_unchanged_cells_to_new_row(&old.alive, &change.net);
+	copy_unchanged_cells_to_new_row(modify->mapping, &old.alive, rows.rows[0].ttl, &change.net);
+	refuse_loss_of_versions(modify, &old, &change.net);
 	if (change.net.ncells == 0)
 		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
 	htable_route_lock(modify, key, HTABLE_LOCKS_OF_DELETE);

@@ -386,8 +386,8 @@ for my $type (qw(jsonb text))
 	like(rows("$_; SELECT"), qr/^0A000 .*column "e".*HINT: .*bytea/, "$type: refused: $_") for
 		"INSERT INTO t (k, e) VALUES ('9', '{}')", "UPDATE t SET e = '{}' WHERE k = '1'", "UPDATE t SET e = '{}'",
 		"INSERT INTO t (k, n) VALUES ('1', 1) ON CONFLICT (k) DO UPDATE SET e = '{}'";
-	$db->do($_) for 'UPDATE t SET n = 1', "UPDATE t SET e = e WHERE k <> '2'",
-		'UPDATE t SET e = e, raw = raw', "UPDATE t SET k = 'x' || k",
+	$db->do($_) for 'UPDATE t SET n = 1', "UPDATE t SET k = 'x' || k", "UPDATE t SET e = e WHERE k <> 'x2'",
+		'UPDATE t SET e = e, raw = raw',
 		"INSERT INTO t (k, n) VALUES ('x1', 2) ON CONFLICT (k) DO UPDATE SET n = EXCLUDED.n";
 	is(rows('SELECT k, raw::text, n FROM t ORDER BY k'), 'x1|\x' . unpack('H*', $odd) . '|2 x2|\xff|1 x3|\x|1',
 		'... and other changes, also of the row key, keep the bytes');

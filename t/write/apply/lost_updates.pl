@@ -76,6 +76,12 @@ sub behind
 	return (sqlstate_of($db, sub { $db->pg_result }) || 'ok') . ': ' . cells() =~ s/name=c\d+/name/r;
 }
 
+sub keep_versions
+{
+	my ($n) = @_;
+	return $db->do(qq{SELECT htable_alter_family('hbase', '$table', 'alter', 'cf', '{"VERSIONS": $n}')});
+}
+
 my $add = "UPDATE t SET n = n + 1 WHERE k = '\@a'";
 my $locked = "SELECT k FROM t WHERE name = '\@' ORDER BY k FOR UPDATE";
 
@@ -118,6 +124,8 @@ for my $switches (qw(on off))
 
 	# ---- a new row key ----
 
+	# A row with older versions cannot move.
+	keep_versions(1);
 	for my $where ("k = '\@a'", "name = '\@'")
 	{
 		my @move = ("UPDATE t SET k = '\@b' WHERE $where");
@@ -146,6 +154,7 @@ for my $switches (qw(on off))
 	$check->(commit_after([ "INSERT INTO t (k, n) VALUES ('\@b', 9)", 'COMMIT', 'BEGIN',
 		"DELETE FROM t WHERE k = '\@b'", "UPDATE t SET k = '\@b' WHERE k = '\@a'" ]),
 		'ok: b.p=p b.n=1 b.name', 'a row takes the key of one that its transaction has deleted');
+	keep_versions(3);
 
 	# ---- DELETE ----
 
