@@ -157,11 +157,20 @@ has_timestamp_of_user(const rc_netrow *net, const rc_net_cell *cell)
 }
 
 /*
- * COMMIT writes one version of a cell for each row, so a load of history would lose all but the newest.  A family that
- * keeps only one version would discard the others anyway.
+ * Would COMMIT lose the version `first` to a later write with another timestamp?  A dated UPDATE may replace an undated
+ * value, as any UPDATE does, whereas upserts may load history in any order.
  */
-static void
-refuse_second_version(HtableModify *modify, const HtableRowChange *change, bool has_own_time)
+static bool
+replaces_version(const HtableModify *modify, const rc_netrow *earlier, const rc_net_cell *first, bool has_own_time)
+{
+	bool		is_update = modify->operation == CMD_UPDATE;
+
+	return has_timestamp_of_user(earlier, first) ||
+		(has_own_time && first->value.data != NULL && (!is_update || first->timestamp >= 0));
+}
+
+void
+htable_refuse_second_version(HtableModify *modify, const HtableRowChange *change, bool has_own_time)
 {
 	const HtablePending *pending = htable_route_pending(modify);
 	rc_netrow	earlier;
@@ -175,12 +184,15 @@ refuse_second_version(HtableModify *modify, const HtableRowChange *change, bool 
 
 		if (first == NULL || first->timestamp == cell->timestamp ||
 			htable_cell_is_marker(modify->mapping, &(rc_cell) {.family = cell->family,.qualifier = cell->qualifier}) ||
-			!(has_timestamp_of_user(&earlier, first) || (has_own_time && first->value.data != NULL)) ||
-			((family = htable_modify_find_family(modify, cell->family)) != NULL && family->max_versions == 1))
+			!replaces_version(modify, &earlier, first, has_own_time))
+			continue;
+		/* A family that keeps only one version would discard the others anyway. */
+		family = htable_modify_find_family(modify, cell->family);
+		if (family != NULL && family->max_versions == 1)
 			continue;
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot upsert two versions of a row of foreign table \"%s\" in one transaction",
+				 errmsg("cannot write two versions of a row of foreign table \"%s\" in one transaction",
 						modify->mapping->relname),
 				 errdetail("Key %s has another timestamp already, and COMMIT would write only one of them.",
 						   htable_key_show(modify->mapping, change->key)),
@@ -216,8 +228,8 @@ write_row_by_write_mode(HtableModify *modify, int row_index, const HtableRowStat
 	{
 		HtableRowChange change = make_insert_change(modify, row_index, state);
 
-		if (modify->mapping->timestamp != NULL && modify->insert->upsert && !modify->insert->once)
-			refuse_second_version(modify, &change, row->has_own_time);
+		if (modify->insert->upsert && !modify->insert->once)
+			htable_refuse_second_version(modify, &change, row->has_own_time);
 		/* Do not resend such an insert: by then, others may have inserted and deleted the row at a later timestamp. */
 		change.sent_once = !modify->insert->upsert && !row->has_own_time;
 		htable_route_add(modify, &change, 1);

@@ -412,12 +412,14 @@ change_row(HtableModify *modify, int place, int64 marker)
 	HtableRow  *row = &change->rows.rows[place];
 	const HtableStoredRow *stored = &change->stored[place];
 	rc_row		there = {stored->key, stored->cells, stored->nputs};
-	HtableRowChange update = {.state = {there, marker},.state_is_complete = !change->unclear};
+	HtableRowChange update = {stored->key,.state = {there, marker},.state_is_complete = !change->unclear};
 
 	htable_net_make(change->encoders[place], row, stored->cells, stored->nputs, &update.net);
 	if (change->merged_maps != NIL && !row->has_own_time && row->ttl == 0)
 		omit_unchanged_members(modify, stored, &update.net);
 	htable_update_check_visible(modify, &update.net, &there, marker);
+	if (row->has_own_time)
+		htable_refuse_second_version(modify, &update, true);
 	if (change->shows_time)
 	{
 		htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);

@@ -18,6 +18,7 @@ my ($key, $time) = (q{k text OPTIONS (column ':key')}, q{ts bigint OPTIONS (colu
 my %tables = (
 	plain => [ row => "$key, a text, b text" ],
 	timed => [ row => "$key, $time, a text, b text" ],
+	upserted => [ row => "$key, a text, b text", q{insert_mode 'upsert'} ],
 	version => [ versions => "$key, $time, a text, b text" ],
 	marked => [ versions => "$key, $time", q{row_marker 'f:m'} ],
 	counter => [ row => "$key, n bigint OPTIONS (encoding 'binary', null '" . '\x00' x 8 . q{')} ]);
@@ -40,6 +41,22 @@ my @key_changes = (
 	[ 'a new key takes no time before the old cells', q{UPDATE timed SET k = 'l', ts = 50, a = 'x'}, '55000' ],
 	[ 'a new key needs a cell', q{UPDATE plain SET k = 'l', a = NULL, b = NULL}, '23502' ]);
 
+# COMMIT writes one version of a cell, so mode "transaction" refuses a second one.
+sub upsert_at { return "INSERT INTO timed VALUES ('k', $_[0], 'x') ON CONFLICT (k) DO UPDATE SET ts = $_[0], a = 'x'" }
+my $future = 1000 * (time + 3600);
+my @second_versions = (
+	[ 'two upserts do not merge their versions', upsert_at(200) . '; ' . upsert_at(300), '0A000' ],
+	[ '... nor do an INSERT and an UPDATE',
+		q{INSERT INTO timed VALUES ('l', 200, 'x'); UPDATE timed SET ts = 300, a = 'y' WHERE k = 'l'}, '0A000' ],
+	[ '... also in the future', join('; ', map {"UPDATE timed SET ts = $future + $_, a = 'x'"} 1, 2), '0A000' ],
+	[ '... nor does an upsert without a timestamp',
+		upsert_at(200) . q{; INSERT INTO upserted VALUES ('k', 'y')}, '0A000' ],
+	[ 'other cells may have other timestamps',
+		q{UPDATE timed SET ts = 200, a = 'x'; UPDATE timed SET ts = 300, b = 'y'},
+		'k,100,a,b; k,200,x,NULL; k,300,NULL,y' ],
+	[ 'a value without a timestamp may be replaced', "UPDATE plain SET a = 'x'; UPDATE timed SET ts = $future, a = 'y'",
+		"k,100,a,b; k,$future,y,NULL" ]);
+
 my $number = 0;
 
 sub declare_tables
@@ -58,7 +75,7 @@ sub declare_tables
 
 for my $mode (qw(through transaction))
 {
-	for (@cases, $mode eq 'transaction' ? @key_changes : ())
+	for (@cases, $mode eq 'transaction' ? (@key_changes, @second_versions) : ())
 	{
 		my ($promise, $sql, $expected) = @$_;
 		declare_tables($mode);
