@@ -8,7 +8,7 @@
  * within a row, it forgets the row's delete markers instead, and returns deleted cells.
  *
  * That takes a write and a whole flush while the scanner is open, so verification has three steps:
- *	- A response is accepted if the server's metrics or its speed rule a flush or a skipped row out.
+ *	- A response is accepted if it was built too quickly for a flush.
  *	- Otherwise a scanner without rows fetches the region's read point.  If that is unchanged, nothing was written.
  *	- Otherwise a forward scanner reads the same key range again, and its rows replace those of the response.  It reads
  *	  the current rows, because a flush may have dropped cells that were visible at the reverse scanner's read point.
@@ -44,12 +44,8 @@ may_be_damaged(const rc_reversecheck *check, const rc_readspec *spec, const rc_s
 	if (rc_scan_answer_metric(response, "RPC_SCAN_PROCESSING_TIME", &value))
 		return value >= SHORTEST_FLUSH_MS;
 
-	/*
-	 * Older servers do not report their time, and on a distant cluster every round trip is longer than a flush.  They
-	 * count a skipped row as filtered, but not one that loses only some of its families.
-	 */
-	return rc_client_now(spec->client) - check->opened >= SHORTEST_FLUSH_MS &&
-		(spec->ncolumns != 1 || (rc_scan_answer_metric(response, "ROWS_FILTERED", &value) && value > 0));
+	/* Older servers do not report their time, and none of their metrics shows that deleted cells have passed. */
+	return rc_client_now(spec->client) - check->opened >= SHORTEST_FLUSH_MS;
 }
 
 /* Advances *block past a row of `ncells` cells, and gets its key.  Returns false if the cells are malformed. */

@@ -410,8 +410,6 @@ put_metrics(const fake_server *server, rc_buf *message)
 {
 	size_t		metrics = rc_field_begin(message, 10);
 
-	if (server->rows_filtered > 0)
-		put_metric(message, "ROWS_FILTERED", server->rows_filtered);
 	if (server->processing_ms > 0)
 		put_metric(message, "RPC_SCAN_PROCESSING_TIME", server->processing_ms);
 	rc_field_end(message, metrics);

@@ -129,8 +129,7 @@ typedef struct fake_server
 	bool		endpoint;		/* the table has MultiRowMutationEndpoint */
 	int			max_rows;		/* maximum number of rows in one response */
 	uint64_t	read_point;		/* MVCC read point that a new scanner reports; 0 for none */
-	int			rows_filtered;	/* this and the next field are scan metrics, which are omitted if 0 */
-	int			processing_ms;
+	int			processing_ms;	/* a scan metric, which is omitted if 0 */
 	int			pieces;			/* number of partial results into which each row is split */
 	bool		duplicate_flags;	/* flag a row's last partial result as partial, too */
 

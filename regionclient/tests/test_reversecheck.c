@@ -14,7 +14,6 @@ typedef struct behavior
 	int			response_ms;	/* time that a reverse scanner takes */
 	int			network_ms;		/* further time until its response arrives */
 	bool		is_old;			/* the server does not report its time */
-	bool		has_deleted;	/* each reverse scanner passes over a deleted row */
 	bool		is_written;		/* the read point advances with each request */
 	int			omit_every;		/* each n-th reverse scanner omits its first row; 0 for none */
 	int			fail_every;		/* each n-th request of a forward scanner fails; 0 for none */
@@ -60,7 +59,6 @@ behave(fake_server *s, fake_request *r)
 			r->scan->scan->has_start_row;
 
 		s->clock += given.response_ms + given.network_ms;
-		s->rows_filtered = given.has_deleted + omits;
 		s->processing_ms = given.is_old ? 0 : given.response_ms;
 		if (!r->scan->scan->has_start_row)
 		{
@@ -132,13 +130,13 @@ scan_is_whole(behavior what, int rows, check *c)
 static void
 test_costs(void)
 {
-	behavior	slow = {.response_ms = 50,.has_deleted = true};
+	behavior	slow = {.response_ms = 50};
 	check		c;
 
-	ok(scan_is_whole((behavior) {.response_ms = 1,.network_ms = 50,.has_deleted = true}, ROWS, &c) &&
+	ok(scan_is_whole((behavior) {.response_ms = 1,.network_ms = 50}, ROWS, &c) &&
 	   read_point_requests == 0, "responses that the server builds quickly cost no further RPC");
-	ok(scan_is_whole((behavior) {.response_ms = 50,.is_old = true}, ROWS, &c) && read_point_requests == 0,
-	   "neither do those of an older server that has passed over no row");
+	ok(scan_is_whole((behavior) {.response_ms = 1,.is_old = true}, ROWS, &c) && read_point_requests == 0,
+	   "neither do the quick ones of an older server");
 	ok(scan_is_whole(slow, ROWS, &c) && read_point_requests > 0 && forward_requests == 0,
 	   "slow responses of an unchanged region are not read again");
 	slow.is_written = true;
@@ -183,6 +181,8 @@ test_changes(void)
 
 	ok(scan_is_whole(deleted, ROWS, &c) && c.stats.retries == 0, "a deleted row in a response is not returned");
 	ok(scan_is_whole(deleted, 1, &c) && c.stats.retries == 0, "... also with a limit");
+	deleted.is_old = true;
+	ok(scan_is_whole(deleted, ROWS, &c) && c.stats.retries == 0, "... and from an older server");
 	ok(scan_is_whole(grows, 5, &c) && c.stats.retries == 0, "new rows that the forward scan finds count for a limit");
 	grows.max_response_size = 8192;
 	ok(scan_is_whole(grows, 5, &c) && c.stats.retries == 1, "... and the request is repeated if they are too large");
