@@ -402,8 +402,9 @@ htable_commit_may_be_atomic(HtableScanDesc *desc, const HtableRequest *request)
 	return !desc->lacks_endpoint;
 }
 
-bool
-htable_reads_see_atomic_commits(HtableScanDesc *desc, const HtableRequest *request)
+/* Like htable_commit_may_be_atomic, but uses an answer that an earlier statement has got. */
+static bool
+reads_see_atomic_commits(HtableScanDesc *desc, const HtableRequest *request)
 {
 	const char *table_name = desc->mapping->table_name;
 	bool		is_atomic;
@@ -422,7 +423,7 @@ may_reopen_scanners(HtableScanDesc *desc, const HtableRequest *request)
 		(request->ranges != NULL && htable_ranges_are_points(request->ranges)) ||
 		htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL)
 		return true;
-	return !request->read.reversed && !htable_reads_see_atomic_commits(desc, request);
+	return !request->read.reversed && !reads_see_atomic_commits(desc, request);
 }
 
 void

@@ -343,9 +343,6 @@ extern bool htable_scan_is_full(const HtableScanDesc *desc);
 /* Returns whether the table may have the multi-row endpoint.  The request must not be empty. */
 extern bool htable_commit_may_be_atomic(HtableScanDesc *desc, const HtableRequest *request);
 
-/* Likewise, but uses an answer that an earlier statement has got. */
-extern bool htable_reads_see_atomic_commits(HtableScanDesc *desc, const HtableRequest *request);
-
 /* Sets the request's time bounds from the plan's lower bounds and `ends`.  Returns false if none is left. */
 extern bool htable_request_resolve_times(const HtableScanDesc *desc, HtableRequest *request, const List *ends);
 

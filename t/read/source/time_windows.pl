@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../../lib";
 
 use HTableGate;
-use HTableTest;
+use HTableTest qw(release_is_before);
 use HTableUtils qw(outcome plan_of plan_values);
 use List::Util qw(sum);
 use Test::More;
@@ -69,6 +69,12 @@ receives(2 * ROWS_A_DAY, $in_search, "SELECT * FROM $_->[0] WHERE $_->[1]", "@$_
 	for [ t => $day ], [ t => q{@ < '2020-01-02'} ], [ t => q{@::date = '2020-01-05'} ], [ t_versions => $day ],
 	[ t => q{@ = '2020-01-05'} ], [ t => q{date_trunc('day', @) = '2020-01-05'} ],
 	[ t => "$day AND v = '7'" ], [ salted => $day ];
+SKIP:
+{
+	skip 'the multi-row endpoint needs a later HBase', 1 if release_is_before('2.5');
+	$db->do(q{SELECT htable_set_endpoint('hbase', '} . $t->table('salted') . q{', 'multirow')});
+	receives(2 * ROWS_A_DAY, $in_search, "SELECT * FROM salted WHERE @ < '2020-01-02'", 'with the multi-row endpoint');
+}
 receives(ROWS_A_DAY, $in_read, "SELECT * FROM endless_versions WHERE $day", 'all versions take one read');
 receives(ROWS, $not_sent, "SELECT * FROM $_->[0] WHERE $_->[1]", "not sent: @$_")
 	for [ newer => q{@ < '2020-01-02'} ], [ t => q{@ < '2020-01-20' AND v = '7'} ],
