@@ -13,6 +13,9 @@
 /* Timestamp of a cell to be written: the server's clock, in ms, when it is applied. */
 #define RC_TIMESTAMP_LATEST	INT64_MAX
 
+/* Bytes of a whole cell: the default of hbase.server.keyvalue.maxsize. */
+#define RC_MAX_CELL_SIZE	((size_t) 10 * 1024 * 1024)
+
 typedef enum rc_mutation_kind
 {
 	RC_PUT,
@@ -174,7 +177,7 @@ typedef struct rc_writer_config
 	size_t		batch_actions;	/* actions per Multi; default 4000 (servers warn from 5000 on) */
 	int			in_flight;		/* concurrent Multis per server; default 4 */
 	size_t		window_bytes;	/* bytes of actions without an outcome; default 8 MiB */
-	size_t		max_cell_size;	/* bytes of a whole cell; default 10 MiB, as on servers */
+	size_t		max_cell_size;	/* bytes of a whole cell; default RC_MAX_CELL_SIZE */
 	bool		all_results;	/* rc_writer_next gives the results of all actions, wanted or not. */
 	const rc_write_gate *gate;	/* may be NULL */
 

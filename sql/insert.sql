@@ -190,7 +190,7 @@ SELECT outcome('INSERT INTO t VALUES ('''')');
 SELECT outcome('INSERT INTO t VALUES (repeat(''k'', 32768))');
 INSERT INTO t VALUES (repeat('k', 32767));
 SELECT length(k) FROM t WHERE k LIKE 'kkk%';
--- a cell beyond what servers take fails the COMMIT, or in mode through the statement
+-- a cell beyond what servers take fails its statement
 INSERT INTO t VALUES ('huge', repeat('x', 11 * 1024 * 1024));
 SET htable_fdw.write_mode = 'through';
 SELECT outcome('INSERT INTO t VALUES (''huge'', repeat(''x'', 11 * 1024 * 1024))');

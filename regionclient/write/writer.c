@@ -26,7 +26,6 @@
 #define BATCH_ACTIONS	4000
 #define IN_FLIGHT		4
 #define WINDOW_BYTES	((size_t) 8 * 1024 * 1024)
-#define MAX_CELL_SIZE	((size_t) 10 * 1024 * 1024)
 
 /* hbase.rpc.rows.warning.threshold: servers warn above, and may refuse. */
 #define MOST_ACTIONS	5000
@@ -590,7 +589,7 @@ set_config(rc_writer *writer, const rc_writer_config *config)
 	if (c->window_bytes == 0)
 		c->window_bytes = WINDOW_BYTES;
 	if (c->max_cell_size == 0)
-		c->max_cell_size = MAX_CELL_SIZE;
+		c->max_cell_size = RC_MAX_CELL_SIZE;
 	/* lengths of cells are Java ints */
 	c->max_cell_size = rc_min(c->max_cell_size, RC_MAX_REQUEST / 2);
 }

@@ -21,6 +21,9 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
+/* Size of an HBase KeyValue without its row key, family, qualifier and value. */
+#define KEYVALUE_OVERHEAD_BYTES	20
+
 #define MAX_NUMBER		(UINT64CONST(1) << 48)
 
 /*
@@ -405,6 +408,22 @@ htable_sender_check(const HtableSender *sender, const rc_action *action, const c
 
 	if (rc_writer_check(sender->writer, action, &err) != RC_OK)
 		refuse_action(sender->table_name, &err, row);
+}
+
+void
+htable_check_cell_size(const char *table_name, const HtableMapping *mapping, rc_bytes key,
+					   rc_bytes family, rc_bytes qualifier, size_t value_len)
+{
+	size_t		size = KEYVALUE_OVERHEAD_BYTES + key.len + family.len + qualifier.len + value_len;
+
+	if (unlikely(size > RC_MAX_CELL_SIZE))
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("a cell of %zu bytes is too large for HBase table \"%s\"", size, htable_host_text(table_name)),
+				 errdetail("HBase takes cells of up to %zu bytes. This one has the qualifier \"%s\"%s.",
+						   RC_MAX_CELL_SIZE, htable_show_bytes((const char *) qualifier.data, qualifier.len),
+						   mapping != NULL ? psprintf(" and the key %s", htable_key_show(mapping, key)) : ""),
+				 errhint("Split the value, or store it outside HBase.")));
 }
 
 /* Ends a statement some action of which was refused or failed, or was not taken. */

@@ -104,6 +104,10 @@ extern void htable_sender_send(HtableSender *sender, const HtableListener *liste
 /* Checks and reports an action that is sent after the local commit, without this sender. */
 extern void htable_sender_defer(HtableSender *sender, const rc_action *action);
 
+/* Raises 54000 if HBase would refuse a cell for its size.  The error shows the key unless `mapping` is NULL. */
+extern void htable_check_cell_size(const char *table_name, const HtableMapping *mapping, rc_bytes key,
+								   rc_bytes family, rc_bytes qualifier, size_t value_len);
+
 /* Raises 54000 or 22023 if htable_sender_send would refuse the action.  `row` is a sentence for the error's detail. */
 extern void htable_sender_check(const HtableSender *sender, const rc_action *action, const char *row);
 

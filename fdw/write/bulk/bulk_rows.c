@@ -9,12 +9,6 @@
 
 #include "port/pg_bswap.h"
 
-/* Default of hbase.server.keyvalue.maxsize.  Region servers refuse larger cells in Puts, but do not check HFiles. */
-#define MAX_CELL_BYTES	(10 * 1024 * 1024)
-
-/* Size of an HBase KeyValue without its row key, family, qualifier and value. */
-#define KEYVALUE_OVERHEAD_BYTES	20
-
 /* Size of one read from the temporary file. */
 #define READ_CHUNK_BYTES		(256 * 1024)
 
@@ -62,16 +56,10 @@ serialize_cell_change(StringInfo out, HtablePendingBulkLoad *load, rc_bytes key,
 		cell->qualifier.len, type <= RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_index(load, cell->family),
 		type, timestamp >= 0
 	};
-	Size		size = KEYVALUE_OVERHEAD_BYTES + key.len + cell->family.len + change.qualifier_len + change.value_len;
 	char	   *at;
 
-	if (unlikely(size > MAX_CELL_BYTES))
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("a cell of %zu bytes is too large for HBase table \"%s\"",
-						size, htable_host_text(load->table_name)),
-				 errdetail("HBase takes cells of up to %d bytes.  This one has the qualifier \"%s\".", MAX_CELL_BYTES,
-						   htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len))));
+	/* Region servers refuse large cells in Puts, but do not check HFiles. */
+	htable_check_cell_size(load->table_name, NULL, key, cell->family, cell->qualifier, change.value_len);
 	enlargeStringInfo(out, (int) (sizeof(change) + sizeof(timestamp) + change.qualifier_len + change.value_len));
 	at = mempcpy(out->data + out->len, &change, sizeof(change));
 	if (change.has_timestamp)

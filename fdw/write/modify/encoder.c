@@ -12,8 +12,10 @@
  */
 #include "modify.h"
 
+#include "access/detoast.h"
 #include "catalog/pg_type.h"
 #include "common/int.h"
+#include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 
 /* As HtableRow.replaced has bits. */
@@ -32,6 +34,7 @@ struct HtableEncoder
 	bool	   *nulls;			/* ... and whether it is, in the row under way */
 	Bitmapset  *shared;			/* Places in `cells` of columns that show one cell.  They must agree, so none keeps its bytes. */
 	List	   *unix_times;		/* HtableColumn *: columns whose reads test the unit of a time */
+	List	   *strings;		/* HtableColumn *: columns whose cells are at least as long as their values */
 	List	   *packed;			/* HtablePackedCell *: cells that are several columns */
 	HtableColumn **maps;
 	bool	   *clears_map;
@@ -230,6 +233,16 @@ may_collide_with_packed_cell(const HtableEncoder *encoder)
 	return encoder->packed != NIL && encoder->nmaps > 0;
 }
 
+/* Does the column's cell have at least as many bytes as its value?  A conversion to UTF-8 may shorten a text. */
+static bool
+is_string_in_cell(const HtableColumn *column)
+{
+	bool		is_utf8 = (column->typid == TEXTOID || column->typid == VARCHAROID) && GetDatabaseEncoding() == PG_UTF8;
+
+	return (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE) &&
+		(is_utf8 || column->typid == BYTEAOID) && !htable_encoding_is_record(column->codec->encoding);
+}
+
 HtableEncoder *
 htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared)
 {
@@ -256,6 +269,8 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 			continue;
 		if (column->codec != NULL && htable_codec_finer_unit(column->codec) != NULL)
 			encoder->unix_times = lappend(encoder->unix_times, column);
+		if (is_string_in_cell(column))
+			encoder->strings = lappend(encoder->strings, column);
 		if (column->kind == HTABLE_COLUMN_CELL && column->element > 0)
 			htable_packed_cell_add(mapping, &encoder->packed, column);
 		else if (column->kind == HTABLE_COLUMN_CELL)
@@ -790,6 +805,49 @@ check_as_of(const HtableMapping *mapping, TupleTableSlot *slot)
 						 mapping->as_of->typid == INT8OID ? "9223372036854775807" : "infinity")));
 }
 
+static rc_bytes
+resolved_key(const HtableRows *rows, const HtableRow *row)
+{
+	return htable_bytes_view(rows->bytes.data + (uintptr_t) row->key.data, row->key.len);
+}
+
+/* Refuses a string that cannot fit into a cell, before it is detoasted and copied. */
+static void
+check_string_sizes(const HtableEncoder *encoder, const TupleTableSlot *slot, rc_bytes key)
+{
+	const HtableMapping *mapping = encoder->mapping;
+	ListCell   *lc;
+
+	foreach(lc, encoder->strings)
+	{
+		const HtableColumn *column = lfirst(lc);
+		Size		size = is_given(column, slot) ? toast_raw_datum_size(slot->tts_values[column->attnum - 1]) : 0;
+
+		if (unlikely(size > VARHDRSZ + RC_MAX_CELL_SIZE))
+			ereport(ERROR,
+					(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+					 errmsg("a value of %zu bytes is too large for column \"%s\" of foreign table \"%s\"",
+							size - VARHDRSZ, column->name, mapping->relname),
+					 errdetail("HBase takes cells of up to %zu bytes. The row has the key %s.",
+							   RC_MAX_CELL_SIZE, htable_key_show(mapping, key)),
+					 errhint("Split the value, or store it outside HBase.")));
+	}
+}
+
+/* Fails the statement, which a savepoint can undo, rather than its COMMIT. */
+static void
+check_cell_sizes(const HtableMapping *mapping, const HtableRows *rows, const HtableRow *row)
+{
+	for (int i = 0; i < row->ncells; i++)
+	{
+		const rc_cell *cell = &rows->cells[row->first_cell + i];
+
+		htable_check_cell_size(mapping->table_name, mapping, resolved_key(rows, row),
+							   resolved(rows, cell, cell->family, FAMILY_IS_OFFSET),
+							   resolved(rows, cell, cell->qualifier, QUALIFIER_IS_OFFSET), cell->value.len);
+	}
+}
+
 rc_bytes
 htable_encode_slot_key(const HtableMapping *mapping, TupleTableSlot *slot)
 {
@@ -808,10 +866,12 @@ htable_encode_row(HtableEncoder *encoder, TupleTableSlot *slot, HtableRows *rows
 	row->key = offset_view(rows, begin);
 	take_moments(encoder, slot, row);
 	check_as_of(encoder->mapping, slot);
+	check_string_sizes(encoder, slot, resolved_key(rows, row));
 	if (encoder->mapping->options->shape == HTABLE_SHAPE_CELLS)
 		encode_one_cell(encoder, slot, rows, row);
 	else
 		encode_columns(encoder, slot, NULL, rows, row);
+	check_cell_sizes(encoder->mapping, rows, row);
 	return row;
 }
 
@@ -824,6 +884,8 @@ htable_encode_changes(HtableEncoder *encoder, TupleTableSlot *slot, const Htable
 	row->key = append_bytes(rows, stored->key);
 	take_moments(encoder, slot, row);
 	check_as_of(encoder->mapping, slot);
+	check_string_sizes(encoder, slot, stored->key);
 	encode_columns(encoder, slot, stored, rows, row);
+	check_cell_sizes(encoder->mapping, rows, row);
 	return row;
 }

@@ -220,6 +220,15 @@ refuse_loss_of_versions(HtableModify *modify, const RowWithAllFamilies *old, con
 	}
 }
 
+/* The key counts toward the size of a cell, and another client may have written cells beyond the limit. */
+static void
+check_sizes_of_copied_cells(const HtableMapping *mapping, const HtableRowChange *change)
+{
+	for (const rc_net_cell *cell = change->net.cells; cell < change->net.cells + change->net.ncells; cell++)
+		htable_check_cell_size(mapping->table_name, mapping, change->key, cell->family, cell->qualifier,
+							   cell->value.len);
+}
+
 /* Returns the entry for a key to which the statement has moved a row, or NULL. */
 static HtableKeyEntry *
 find_row_moved_to_key(const HtableChange *change, rc_bytes key)
@@ -290,6 +299,7 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 		htable_update_check_visible(modify, &change.net, &old.alive, -1);
 	copy_unchanged_cells_to_new_row(modify->mapping, &old.alive, rows.rows[0].ttl, &change.net);
 	refuse_loss_of_versions(modify, &old, &change.net);
+	check_sizes_of_copied_cells(modify->mapping, &change);
 	if (change.net.ncells == 0)
 		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
 	htable_route_lock(modify, key, HTABLE_LOCKS_OF_DELETE);

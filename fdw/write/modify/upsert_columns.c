@@ -328,8 +328,10 @@ complete_packed_cells(const HtableMapping *mapping, HtableRow *row, const rc_row
 			rc_net_find_stored(stored, column->family, column->qualifier);
 		rc_cell    *new = old != NULL ? &row->cells[htable_row_find(row, column->family, column->qualifier)] : NULL;
 
-		if (new != NULL)
-			new->value = htable_packed_cell_complete(mapping, column, row, new->value, old);
+		if (new == NULL)
+			continue;
+		new->value = htable_packed_cell_complete(mapping, column, row, new->value, old);
+		htable_check_cell_size(mapping->table_name, mapping, row->key, new->family, new->qualifier, new->value.len);
 	}
 }
 

@@ -198,7 +198,7 @@ for my $layout (qw(cells packed))
 	$t->htool("drop\t$table");
 	my $action = $ENV{HTABLE_TEST_LAYOUT} ? 'SET' : 'ADD';
 	$db->do("BEGIN; ALTER SERVER hbase OPTIONS ($action move_layout '$layout')");
-	like(messages_of($db, "SELECT htable_move('document', 'hbase', '$table')"), qr/its qualifier is "attachment"/,
+	like(messages_of($db, "SELECT htable_move('document', 'hbase', '$table')"), qr/too large for column "attachment"/,
 		"a move into layout $layout names the column of a value that HBase cannot store");
 	$db->do('ROLLBACK');
 }

@@ -367,7 +367,7 @@ like(refusal(@$_[ 1 .. $#$_ ]), $_->[0], "refused: @$_[ 1 .. $#$_ ]") for (
 	[ qr/^0A000 .*RETURNING/, "v text, $at", "family 'cf'", "INSERT INTO refused VALUES ('k', 'v') RETURNING at" ],
 	[ qr/^23502 /, "v text, $at", "family 'cf', shape 'versions'", "INSERT INTO refused VALUES ('k', 'v')" ],
 	[ qr/^22023 /, 'v text', "family 'cf'", "INSERT INTO refused VALUES ('', 'v')" ],
-	[ qr/^54000 .*qualifier "v"/s, 'v text', "family 'cf'",
+	[ qr/^54000 .*column "v"/s, 'v text', "family 'cf'",
 		"INSERT INTO refused VALUES ('k', repeat('v', 11000000))" ],
 	[ qr/^54000 .*maintenance_work_mem/, "v text, $at", "family 'cf'",
 		"SET LOCAL maintenance_work_mem = '1MB'; INSERT INTO refused SELECT 'k', repeat('v', 1000000), i"

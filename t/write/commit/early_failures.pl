@@ -41,12 +41,22 @@ sub after_first
 
 sub many { my ($into, $value) = @_; return "INSERT INTO $into SELECT i, $value FROM generate_series(10000, 22000) i" }
 
-like(after_first($_), qr/^54000 0,1 .*cell is larger.*key "\w+".* has 1100\d{4} bytes/s,
-	'a cell is too large in ' . s/\Q$large\E/.../r)
-	for
-		"INSERT INTO second VALUES ('new', $large)", "UPDATE second SET v = $large",
+# The statement itself fails, so the COMMIT after a handler succeeds.  A key and a qualifier count toward the size.
+my $nearly = q{repeat('x', 10 * 1024 * 1024 - 100)};
+$db->do("INSERT INTO second VALUES ('near', $nearly)");
+for my $sql ("INSERT INTO second VALUES ('new', $large)", "UPDATE second SET v = $large",
 	"UPDATE second SET m = jsonb_build_object('m1', $large)", "INSERT INTO version VALUES ('new', 5, $large)",
-	map { many($_, "CASE i WHEN 21000 THEN $large ELSE 'x' END") } qw(second upserted);
+	"INSERT INTO second VALUES (repeat('k', 100), $nearly)", q{UPDATE second SET k = repeat('k', 100) WHERE k = 'near'},
+	map { many($_, "CASE i WHEN 21000 THEN $large ELSE 'x' END") } qw(second upserted))
+{
+	like(after_first($sql), qr/^54000 0,2 .* of 1\d{7} bytes is too large.*key \(k\)=/s,
+		"a cell is too large in $sql");
+	is(state_of($db, "DO \$\$ BEGIN $sql; EXCEPTION WHEN program_limit_exceeded THEN NULL; END \$\$"), '',
+		'... and a handler can skip it');
+}
+$db->do(q{DELETE FROM second WHERE k = 'near'});
+like(after_first("INSERT INTO second VALUES ('new', $large)"), qr/column "v"/,
+	'a string is refused before it is encoded');
 like(after_first(many('misspelled', q{'x'})), qr/^HV005 0,1 /, 'a column family is missing');
 
 $t->htool("read-only\t$table{second}\ton");
@@ -56,10 +66,7 @@ like(after_first('SELECT FROM second FOR UPDATE'), qr/^ 1,1 /, '... but its rows
 $t->htool("read-only\t$table{second}\toff");
 $db->do('DELETE FROM first');
 
-like(after_first("INSERT INTO second VALUES ('new', $large); UPDATE second SET v = 'x'"), qr/^ 1,2 /,
-	'a large value that is replaced before COMMIT is no error');
-
-$db->do(q{INSERT INTO third VALUES ('a', 'x'), ('b', 'x')});
+$db->do(q{INSERT INTO first VALUES ('a', 'x'); INSERT INTO third VALUES ('a', 'x'), ('b', 'x')});
 my @updates = map {"UPDATE $_ SET v = v"} qw(first third);
 my $most = 1;
 $most += rpcs_of($db, $_, runs => 1) for @updates;
