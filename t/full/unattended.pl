@@ -39,7 +39,7 @@ sub fail_over
 		HTableBackup::SETTINGS);
 	$standby->start;
 	eventually(sub { $first->value(q{SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'}) });
-	$standby->run('TABLE item');
+	$standby->run('SET htable_fdw.allow_current_rows = on', 'TABLE item');
 	$first->stop;
 	$standby->run('SELECT pg_promote()');
 	return $app->{pg} = $standby;

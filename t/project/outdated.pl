@@ -153,6 +153,7 @@ for my $version (qw(1.0 1.5 1.10))
 {
 	install($version);
 	my $standby = $pg->standby;
+	$standby->run('SET htable_fdw.allow_current_rows = on');
 	is(outcome($standby->db, 'TABLE f'), 'a,old', "a standby reads with version $version");
 	$standby->run('SELECT pg_promote()');
 	like($standby->refusal('TABLE f'), $REFUSED, '... until it is promoted');

@@ -98,7 +98,7 @@ htable_settings_init(void)
 							 "Lets publications and logical replication slots omit the changes of moved tables.",
 							 NULL, &htable_allow_unpublished, false, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.allow_current_rows",
-							 "Lets REPEATABLE READ on a standby read the current rows of tables with mvcc.",
+							 "Lets a standby read tables with mvcc, without a snapshot.",
 							 NULL, &htable_allow_current_rows, false, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.consistent_reads",
 							 "Makes a statement see each COMMIT of exclusive tables wholly or not at all.",

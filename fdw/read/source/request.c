@@ -178,6 +178,9 @@ check_read_is_allowed(HtableScanDesc *desc, const HtableRequest *request)
 						"rows read with as_of from foreign table \"%s\" cannot be locked"
 						: "rows read with as_of from foreign table \"%s\" cannot be changed", mapping->relname),
 				 errdetail("The statement reads the table as of a point in time.")));
+	/* Time travel merges no images on the primary either. */
+	if (!past)
+		htable_refuse_read_on_standby(mapping, desc->node->ss.ps.state->es_snapshot);
 	/* Skip the comparison with Phoenix's catalog, which was done before the key ranges were built. */
 	htable_check_table_is_readable(desc->connection, mapping, &request->as_of, HTABLE_SKIP_PHOENIX_CHECK);
 }

@@ -200,6 +200,9 @@ extern void htable_images_begin(Oid relid);
  */
 extern HtableImageSet *htable_images_for_scan(const HtableMapping *mapping, Snapshot snapshot);
 
+/* Raises 0A000 if a read needs images, which a standby lacks, unless htable_fdw.allow_current_rows is on. */
+extern void htable_refuse_read_on_standby(const HtableMapping *mapping, Snapshot snapshot);
+
 /* May the table have an index that was built from rows which are newer than the snapshot? */
 extern bool htable_indexes_may_be_too_new(Oid relid, const HtableImageSet *rows);
 

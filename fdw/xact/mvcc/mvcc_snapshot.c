@@ -175,20 +175,31 @@ check_marks(const HtableMapping *mapping, const HtableImageSet *rows)
 				 errhint("Begin a new transaction.")));
 }
 
+static bool
+needs_images(const HtableMapping *mapping, Snapshot snapshot)
+{
+	return mapping->has_mvcc && snapshot != NULL && snapshot->snapshot_type == SNAPSHOT_MVCC;
+}
+
+/* Even one key is refused: HBase may have a row whose local partner or new declaration the standby has not replayed. */
+void
+htable_refuse_read_on_standby(const HtableMapping *mapping, Snapshot snapshot)
+{
+	if (needs_images(mapping, snapshot) && snapshot->takenDuringRecovery && !htable_allow_current_rows)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("foreign table \"%s\" cannot show a snapshot on a standby", mapping->relname),
+				 errdetail("Only the primary has the old versions of its rows, so the query could see a part of a "
+						   "later COMMIT."),
+				 errhint("Use the primary, or turn \"htable_fdw.allow_current_rows\" on to accept that.")));
+}
+
 HtableImageSet *
 htable_images_for_scan(const HtableMapping *mapping, Snapshot snapshot)
 {
 	HtableImageSet *set;
 
-	if (!mapping->has_mvcc || snapshot == NULL || snapshot->snapshot_type != SNAPSHOT_MVCC)
-		return NULL;
-	if (snapshot->takenDuringRecovery && IsolationUsesXactSnapshot() && !htable_allow_current_rows)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("foreign table \"%s\" cannot show the transaction's snapshot on a standby", mapping->relname),
-				 errdetail("Only the primary has the old versions of its rows."),
-				 errhint("Use the primary or READ COMMITTED, or turn \"htable_fdw.allow_current_rows\" on.")));
-	if (snapshot->takenDuringRecovery)
+	if (!needs_images(mapping, snapshot) || snapshot->takenDuringRecovery)
 		return NULL;
 	set = palloc_object(HtableImageSet);
 	*set = htable_image_set(mapping->relid, mapping->table_name, HTABLE_IMAGES_BY_KEY, snapshot);

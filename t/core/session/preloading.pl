@@ -32,6 +32,7 @@ sub standby_warnings
 	return scalar(() = $messages =~ /^WARNING: .*\n(?:DETAIL: .*\n)?HINT: .*preload/mg);
 }
 
+$pg->run('ALTER DATABASE app SET htable_fdw.allow_current_rows = on');
 my $standby = $pg->standby;
 is(standby_warnings($standby, 'TABLE moved'), 0, 'a standby that preloads does not warn');
 $standby->preload(0);

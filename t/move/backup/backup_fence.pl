@@ -141,6 +141,7 @@ $paused->finish;
 
 $replaying->shell('touch data/standby.signal');
 $replaying->start;
+$replaying->run('SET htable_fdw.allow_current_rows = on');
 is(outcome($replaying->db, 'SELECT count(*) FROM item'), 20, 'a standby that replays an archive reads');
 like($replaying->value('SELECT fence FROM htable_backups'), qr/not streamed/,
 	'... and shows that its promotion fences');
@@ -150,6 +151,7 @@ my $standby = $pg->sibling($standby_of . $pg->{home}, HTableBackup::SETTINGS);
 $standby->start;
 $app->both('UPDATE item@ SET n = 2');
 eventually(sub { $standby->value('SELECT max(n) FROM item_twin') == 2 });
+$standby->run('SET htable_fdw.allow_current_rows = on');
 is(faults($standby->db, 'item') . $standby->value('SELECT fence IS NULL FROM htable_backups'), 1,
 	'a streaming standby is not fenced');
 $standby->run('SELECT pg_promote()');

@@ -29,6 +29,7 @@ INSERT INTO down VALUES (1)
 SQL
 my $standby = streaming_standby($pg);
 my $report = $standby->session;
+$report->do('SET htable_fdw.allow_current_rows = on');
 $db->do(q{SET statement_timeout = '60s'});
 
 # The reader's plans were made before the change.

@@ -1,5 +1,5 @@
 # snapshot_failures.pl - with the option mvcc, no snapshot shows half of a COMMIT that stalls, fails or is cut short by
-# a crash.  A standby refuses REPEATABLE READ.
+# a crash.  A standby, which has no snapshots, refuses to read unless a setting allows it.
 #
 # The writer's server leads through a proxy.  Readers use other foreign tables, which do not.
 use strict;
@@ -102,15 +102,34 @@ $old = begin_snapshot();
 $gate->run($pg->session, q{UPDATE credit SET note = 'credit 8'}, sub { });
 is(outcome($old, $both), '4,7', 'snapshots work after a restart');
 
+$pg->run(<<"SQL");
+CREATE TABLE event (id int, note text) PARTITION BY RANGE (id);
+CREATE TABLE hot PARTITION OF event FOR VALUES FROM (100) TO (200);
+CREATE FOREIGN TABLE cold PARTITION OF event FOR VALUES FROM (0) TO (100) SERVER direct
+	OPTIONS (table_name '@{[ $t->table('debit') ]}', key 'id', encoding 'postgres', row_marker 'd:_', exclusive 'on',
+		past_reads 'allow');
+ALTER FOREIGN TABLE cold ALTER note OPTIONS (column 'd:_', element '1');
+CREATE INDEX ON hot (id);
+INSERT INTO hot VALUES (100)
+SQL
 my $standby = $pg->standby;
 my $reader = $standby->session;
-is(messages_of($reader, $both), '', 'a standby reads in READ COMMITTED without a warning');
 my $repeatable = 'BEGIN ISOLATION LEVEL REPEATABLE READ';
-is(state_of($reader, "$repeatable; $both"), '0A000', '... but refuses REPEATABLE READ');
+my $parallel = 'SET LOCAL parallel_setup_cost = 0; SET LOCAL min_parallel_table_scan_size = 0';
+for my $sql ($both, 'SELECT note FROM debit_seen WHERE id = 1', 'SELECT count(*) FROM debit_seen',
+	'SELECT max(id) FROM debit_seen', 'SELECT note FROM generate_series(1, 2) id JOIN debit_seen USING (id)',
+	"$parallel; TABLE debit_seen", 'TABLE event', "$repeatable; $both")
+{
+	like(state_of($reader, $sql) . $reader->errstr, qr/^0A000.*on a standby/, "a standby refuses $sql");
+}
 my ($setting) = $reader->errstr =~ /HINT: .*(htable_fdw\.\w+)/s;
 $reader->do('ROLLBACK');
-is(messages_of($reader, "$repeatable; TABLE shared_seen; COMMIT"), '', '... except for a table without mvcc');
-is(outcome($reader, "$repeatable; SET LOCAL $setting = on; $both"), '4,8', '... or with the setting of the hint');
+is(messages_of($reader, "$repeatable; TABLE shared_seen; COMMIT"), '', '... but not a table without mvcc');
+is(outcome($reader, 'SELECT id FROM event ORDER BY id DESC LIMIT 1'), 100, '... nor a partition that it does not open');
+is(state_of($reader, "EXPLAIN $both"), '', '... nor a plan');
+is(state_of($reader, 'SET LOCAL htable_fdw.as_of = 1000; TABLE cold'), '', '... nor time travel');
+is(messages_of($reader, "SET $setting = on; $both"), '', 'with the setting of the hint, it reads without a warning');
+is(outcome($reader, "$repeatable; $both"), '4,8', '... also in REPEATABLE READ');
 $reader->do('ROLLBACK');
 is(outcome($reader, 'SELECT images FROM htable_mvcc'), 0, 'it has the view');
 

@@ -254,6 +254,7 @@ $standby->start;
 is(through_gate('TABLE debit') . stored(), '99 101 0 0', '... and all afterwards');
 
 $other = $standby->session;
+$other->do('SET htable_fdw.allow_current_rows = on');
 begin_transfer('SET LOCAL synchronous_commit = remote_apply');
 commit_with(sub {
 	$other->do("SELECT FROM seen WHERE k = '$round' AND n = 101", { pg_async => PG_ASYNC });

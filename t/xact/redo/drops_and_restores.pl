@@ -119,6 +119,7 @@ $pg->run('SELECT pg_switch_wal()');
 eventually(sub { $older->value("SELECT pg_last_wal_replay_lsn() >= '$lsn'") });
 # A standby does not wait for an entry in its first second.
 eventually(sub { $older->value(q{SELECT min(age) > '1 s' FROM htable_incomplete_commits}) });
+$older->run('SET htable_fdw.allow_current_rows = on');
 my $began = now_ms();
 like(messages_of($older->db, 'TABLE credit UNION ALL TABLE credit'), qr/may lack rows/, 'a standby warns');
 cmp_ok(now_ms() - $began, '<', 20_000, '... after one wait for all entries');
