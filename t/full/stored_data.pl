@@ -434,6 +434,16 @@ sub uses_tasks
 	return;
 }
 
+# Opens a gap, and returns whether a renewal follows.
+sub is_renewed
+{
+	my $db = $pg->session($_[0]);
+	my $since = $db->selectrow_array('SELECT now()');
+	said($db, 'DELETE FROM htable_backup.log WHERE false');
+	return HTableNode::eventually(
+		sub { $db->selectrow_array("SELECT count(*) FROM htable_backups WHERE finished_at > '$since'") });
+}
+
 for my $version (qw(1.10 1.11 2.0))
 {
 	subtest "the backups and copies of $version" => sub {
@@ -457,6 +467,7 @@ for my $version (qw(1.10 1.11 2.0))
 		is(said($pg->db, 'CALL htable_backup()') . $pg->value('SELECT count(obstacle) FROM htable_backups'), '0',
 			'the next backup is taken');
 		is(state_of($pg->db, 'ALTER TABLE task ALTER id TYPE bigint'), '', 'the key has room for a bigint');
+		ok(is_renewed('staging'), 'a backup that names no role is renewed') if is_from($version, '2.0');
 	};
 }
 

@@ -162,7 +162,10 @@ extern HtableConnection *htable_backup_connect(Oid serverid);
 extern HtableConnection *htable_backup_connect_as(Oid serverid, Oid role);
 extern bool htable_snapshot_exists(HtableConnection *connection, const char *snapshot);
 
-/* Returns the role that takes or drops a table's snapshots: the caller, unless that superuser has no user mapping. */
+/* In the worker, the role for which it renews the backup, if that is known.  InvalidOid in other processes. */
+extern Oid	htable_renewal_role;
+
+/* Returns the role that takes or drops a table's snapshots: that one or the caller, if they have a user mapping. */
 extern Oid	htable_backup_role_for(Oid serverid, const char *table_name);
 
 /* ---- backup_expiry.c ---- */

@@ -22,6 +22,8 @@ PG_FUNCTION_INFO_V1(htable_backups);
 /* Tables that an obstacle names.  It counts the others. */
 #define MAX_NAMED_TABLES	10
 
+Oid			htable_renewal_role = InvalidOid;
+
 HtableConnection *
 htable_backup_connect_as(Oid serverid, Oid role)
 {
@@ -35,13 +37,15 @@ htable_backup_connect(Oid serverid)
 	return htable_backup_connect_as(serverid, GetUserId());
 }
 
-/* The worker's role may have no user mapping.  A superuser's is the one that a call of htable_backup has used. */
+/* A superuser without a user mapping borrows that of another superuser, or of an owner. */
 Oid
 htable_backup_role_for(Oid serverid, const char *table_name)
 {
 	List	   *roles;
 	ListCell   *lc;
 
+	if (OidIsValid(htable_renewal_role) && htable_has_user_mapping(serverid, htable_renewal_role))
+		return htable_renewal_role;
 	if (htable_has_user_mapping(serverid, GetUserId()) || !superuser())
 		return GetUserId();
 	roles = htable_query_oids(serverid, "SELECT umuser FROM pg_user_mapping JOIN pg_authid a ON a.oid = umuser "

@@ -2,8 +2,9 @@
  * backup_due.c
  *		Decides when a backup renews itself, and starts the worker of backup/backup_renewal.c.
  *
- * Only writers make the log grow or open gaps, so they start the worker, and nothing runs in an idle database.  They
- * start it when their transaction has ended, so that it sees their gaps.
+ * Only writers make the log grow or open gaps, and only moves add snapshots, which expire at the end of a backup.  So
+ * they start the worker, and nothing runs in an idle database.  They start it when their transaction has ended, so that
+ * it sees their gaps.
  */
 #include "backup_log.h"
 

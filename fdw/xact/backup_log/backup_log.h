@@ -93,6 +93,7 @@ typedef struct HtableBackupEvent
 	FullTransactionId xid;		/* The transaction or subtransaction that has stored it. */
 	ItemPointerData tid;
 	int64		ttl;			/* In a start, what renewals inherit, in microseconds.  Its column is "cluster". */
+	Oid			role;			/* In a start, the role that acts in HBase, if known.  Its column is "server_name". */
 } HtableBackupEvent;
 
 /* Is there a table htable_backup.base, whoever owns it? */
@@ -216,7 +217,7 @@ extern bool htable_is_snapshot_of_backup(const char *name);
 /* Is the newest backup old, unfinished or followed by a gap, and may a renewal begin? */
 extern bool htable_backup_is_due(void);
 
-/* Writers call this.  It orders a renewal if one is due, but looks only now and then. */
+/* Writers and moves call this.  It orders a renewal if one is due, but looks only now and then. */
 extern void htable_renewal_poll(void);
 
 /* Keeps the writers of this database from looking for so long. */

@@ -420,6 +420,8 @@ htable_event_insert(Relation base, HtableBackupEvent *event, bool survives_abort
 	row.nulls[BASE_KEEPS_LOG_UNTIL] = event->keeps_log_until == 0;
 	set_text(&row, BASE_BACKUP, event->backup, false);
 	set_text(&row, BASE_SERVER_NAME, event->server_name, false);
+	if (OidIsValid(event->role))
+		set_text(&row, BASE_SERVER_NAME, psprintf("%u", event->role), false);
 	set_text(&row, BASE_TABLE_NAME, event->table_name, true);
 	set_text(&row, BASE_SNAPSHOT, event->snapshot, false);
 	set_text(&row, BASE_GAP, event->gap, false);
@@ -467,6 +469,8 @@ event_of_row(const Row *row, HtableEventKind kind, ItemPointerData tid)
 	{
 		event->ttl = (int64) event->cluster;
 		event->cluster = 0;
+		event->role = event->server_name != NULL ? atooid(event->server_name) : InvalidOid;
+		event->server_name = NULL;
 	}
 	return event;
 }

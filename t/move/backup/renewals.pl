@@ -63,6 +63,51 @@ subtest 'age' => sub {
 	is($app->restore($yesterday) . faults($yesterday, 'item'), '', 'the ttl counts from the end of the next backup');
 };
 
+subtest 'moves' => sub {
+	for my $move ('SELECT htable_move', 'CALL htable_move_concurrently')
+	{
+		$pg->run('CREATE TABLE month (id int PRIMARY KEY)');
+		$app->age('26 hours');
+		my $name = $app->name(lc $move =~ s/ .*//r);
+		is(renewals_after("$move('month', 'hbase', '$name')"), 1, "$move starts a renewal that is due");
+		$pg->run('DROP FOREIGN TABLE month');
+	}
+};
+
+# HBase checks no permissions here, so a user mapping that cannot work stands for a user whom it refuses.
+subtest 'the role' => sub {
+	my ($break, $repair) = map {"ALTER USER MAPPING FOR %s SERVER hbase OPTIONS ($_)"}
+		q{ADD principal 'p@R', ADD keytab '/absent'}, 'DROP principal, DROP keytab';
+	my $next_renewal = sub { $app->age('26 hours'); renewals_after('SET ROLE writer; UPDATE item SET n = n') };
+	$pg->run(map { ("CREATE ROLE $_", "CREATE USER MAPPING FOR $_ SERVER hbase") } qw(alice writer));
+	$pg->run('ALTER ROLE writer SUPERUSER', 'GRANT USAGE ON FOREIGN SERVER hbase TO alice',
+		'GRANT EXECUTE ON PROCEDURE htable_backup TO alice');
+	$pg->run('SET ROLE alice', q{CALL htable_backup('14 days')}, 'RESET ROLE', sprintf $break, 'postgres');
+	is($next_renewal->(), 1, 'a renewal acts as the role of the last backup');
+	$app->age('15 days');
+	is($next_renewal->() . $next_renewal->(), 11, '... also when that has expired');
+	unlike($pg->logged, qr/could not drop snapshot/, '... and drops snapshots as that role');
+	$pg->run('ALTER ROLE alice RENAME TO alicia');
+	is($next_renewal->(), 1, '... or the role has been renamed');
+
+	# The lock holds the call up after its beginning.
+	my $holder = $pg->session;
+	$pg->run('CREATE ROLE bob SUPERUSER', 'CREATE USER MAPPING FOR bob SERVER hbase');
+	my $caller = $pg->session;
+	$holder->do('SET ROLE writer; BEGIN; ALTER FOREIGN TABLE item ADD x int');
+	$caller->do(q{SET ROLE bob; SET lock_timeout = '100ms'});
+	like(said($caller, q{CALL htable_backup('14 days')}), qr/^55P03/, "another role's call fails");
+	$caller->disconnect;
+	$holder->do('ROLLBACK');
+	$pg->run(sprintf $break, 'bob');
+	is($next_renewal->(), 1, '... and does not change the role');
+
+	$pg->run(sprintf($repair, 'postgres'), 'CREATE USER MAPPING FOR PUBLIC SERVER hbase',
+		'DROP OWNED BY alicia, bob', 'DROP ROLE alicia, bob');
+	is($next_renewal->(), 1, 'without that role, a superuser renews the backup');
+	$pg->run('DROP USER MAPPING FOR PUBLIC SERVER hbase');
+};
+
 subtest 'called backups' => sub {
 	my $exported = $app->backup(q{ttl => '14 days'});
 	$app->backup(q{ttl => '1 hour'});
