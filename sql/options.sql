@@ -93,7 +93,6 @@ CREATE SERVER bad FOREIGN DATA WRAPPER htable_fdw OPTIONS (auth 'kerberos', keyt
 CREATE SERVER bad FOREIGN DATA WRAPPER htable_fdw OPTIONS (auth 'kerberos', keytab '/k', principal 'p q');
 CREATE SERVER bad FOREIGN DATA WRAPPER htable_fdw OPTIONS (auth 'kerberos', service_principal 'hbase');
 CREATE SERVER bad FOREIGN DATA WRAPPER htable_fdw OPTIONS (protection 'privacy');
-CREATE SERVER bad FOREIGN DATA WRAPPER htable_fdw OPTIONS (partial_reads 'allow');
 CREATE SERVER bad FOREIGN DATA WRAPPER htable_fdw OPTIONS (tls_ca '/ca.pem');
 CREATE SERVER bad FOREIGN DATA WRAPPER htable_fdw OPTIONS (tls 'on', tls_cert '/cert.pem');
 

@@ -58,6 +58,7 @@ struct rc_admin
 	rc_capabilities can;		/* the master's capabilities as known when the request was sent */
 	size_t		columns_checked;	/* columns whose permissions have been checked (before HBase 2.2) */
 	bool		by_column;		/* the combined check failed, so each column is checked separately */
+	struct rc_metascan *meta_scan;	/* the search for the security tables, while it is in flight */
 	bool		enabled;		/* table state fetched in ADMIN_STATE */
 	rc_helper	quorum;			/* announces a peer; valid while `abandon` is end_peer_znode_update */
 

@@ -254,6 +254,13 @@ rc_locate_learn(const rc_region *region, const rc_error *why, rc_retry *retry)
 		rc_regions_evict(client->regions, region);
 }
 
+void
+rc_locate_learn_of_meta(const rc_server_name *server, const rc_error *why, rc_retry *retry)
+{
+	if (casts_doubt(retry->client, why, retry))
+		rc_registry_forget_meta(retry->client->registry, server);
+}
+
 /* A call to hbase:meta failed. */
 static rc_status
 meta_failed(const look *k, const rc_error *why, rc_error *err)
@@ -265,8 +272,7 @@ meta_failed(const look *k, const rc_error *why, rc_error *err)
 		rc_capability_error(RC_CAN_HBASE_2, &k->l->server, &too_old);
 		why = &too_old;
 	}
-	if (casts_doubt(k->l->client, why, k->retry))
-		rc_registry_forget_meta(k->l->client->registry, &k->l->server);
+	rc_locate_learn_of_meta(&k->l->server, why, k->retry);
 	return attempt_failed(k, why, true, err);
 }
 

@@ -87,4 +87,7 @@ extern rc_status rc_locate_step(rc_locate *locate, rc_bytes table, rc_bytes key,
  */
 extern void rc_locate_learn(const rc_region *region, const rc_error *why, rc_retry *retry);
 
+/* Likewise after a call to this server of hbase:meta. */
+extern void rc_locate_learn_of_meta(const rc_server_name *server, const rc_error *why, rc_retry *retry);
+
 #endif							/* RC_LOCATE_H */

@@ -225,10 +225,12 @@ compare_after_power_off('master2', 'no master', old => 'write known', new => 're
 is($pg{old}->refusal(q{ANALYZE known; INSERT INTO known VALUES ('more', 'value'); TABLE known}), 'no error',
 	'without a master, an old session also analyzes, inserts and scans');
 like($pg{old}->logged, qr/WARNING: +could not confirm the permissions/, '... and warns about its permissions');
+is($pg{new}->session->selectrow_array(sql_of(qw(new read known))), 'value', 'a new session uses the answers of others');
 for ([ new => 0, '08' ], [ new_short => SHORT_MS, '57014' ])
 {
 	my ($client, $timeout, $state) = @$_;
-	$pg{$client}->db->disconnect;
+	$pg{$client}->stop;		# forgets those answers
+	$pg{$client}->start;
 	$pg{$client}->run("SET statement_timeout = $timeout");
 	my $begin = now_ms();
 	my $error = $pg{$client}->refusal(sql_of($client, qw(read known)));

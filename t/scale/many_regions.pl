@@ -66,6 +66,7 @@ for my $switch ('on', 'off')
 my $c = cold(point(1000));
 ok($c->{result} == 1 && lookups($c) == 1 && $c->{meta_bytes} < 5000, 'a single key reads a few rows of hbase:meta')
 	or diag(explain($c));
+is($c->{acl}, 1, '... besides one call that looks for permissions');
 
 # ---- shared ----
 

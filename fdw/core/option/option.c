@@ -384,7 +384,7 @@ static const HtableOption rows[] = {
 		"The timestamp of delete markers: the time of the deletion, which time travel needs (now); that of the deleted cell, which allows backdated writes afterwards (cell); or now in column families with KEEP_DELETED_CELLS, and cell in others (auto).",
 	.choices = delete_timestamp_choices},
 	{ForeignServerRelationId, "partial_reads", HTABLE_OPTION_CHOICE, "error", INHERITED(partial_reads),
-		"With auth kerberos, what happens when the HBase user may not read a declared column family.",
+		"What happens when the HBase user may not read a declared column family.",
 	.choices = partial_reads_choices},
 	{ForeignServerRelationId, "async_capable", HTABLE_OPTION_BOOLEAN, "on", INHERITED(async_capable),
 	"Lets scans of partitions run concurrently."},

@@ -148,7 +148,7 @@ static const char *
 needless_option(List *given, const HtableServerOptions *server)
 {
 	static const char *const of_kerberos[] = {
-		"keytab", "principal", "service_principal", "master_principal", "protection", "partial_reads", NULL
+		"keytab", "principal", "service_principal", "master_principal", "protection", NULL
 	};
 	static const char *const of_tls[] = {"tls_ca", "tls_cert", "tls_key", NULL};
 	bool		uses_tls = server->storage != NULL ? htable_storage_uses_tls(server) : server->tls;

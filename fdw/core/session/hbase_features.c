@@ -15,23 +15,14 @@
 /* How long servers are trusted to have the comparator for positions.  A server that lacks it raises an error. */
 #define COMPARES_POSITIONS_TTL_MS	600000
 
-/* How long a cluster is trusted to have no visibility labels.  Turning them on takes a restart of all its servers. */
-#define NO_LABELS_TTL_MS			60000
-
-/* The master creates this table when it loads VisibilityController (VisibilityConstants.LABELS_TABLE_NAME). */
-#define LABELS_TABLE				"hbase:labels"
-
 /* How long a negative answer, or the lack of one, is used.  It is never wrong, and only costs reads. */
 #define NEGATIVE_ANSWER_TTL_MS		60000
 
 /* Time limit for the master to tell its release. */
 #define RELEASE_TIMEOUT_MS			1000
 
-/* Time limit for hbase:meta to confirm an answer about labels. */
-#define RENEWAL_TIMEOUT_MS			1000
-
-/* Number of answers that are shared. */
-#define SHARED_ANSWERS				32
+/* Number of answers that are shared: four for each cluster that shared_cluster.c remembers. */
+#define SHARED_ANSWERS				256
 
 bool *
 htable_servers_can(HtableConnection *connection, const char *table_name, rc_capability capability, const rc_bytes *keys,
@@ -103,27 +94,19 @@ htable_releases_fit_read(HtableConnection *connection, const char *table_name, r
 
 /* ---- answers for a whole cluster ---- */
 
-typedef struct ClusterAnswer
-{
-	int64		until;			/* Expiry time, in ms of the connections' clock. */
-	bool		is_yes;
-} ClusterAnswer;
-
 typedef struct ClusterAnswerEntry
 {
 	char	   *question;		/* Must be the first field, for htable_cache_enter. */
-	ClusterAnswer answer;
+	HtableClusterAnswer answer;
 } ClusterAnswerEntry;
 
-/* Returns the session's answer to a question, or another session's, or else calls `ask` with the expired one. */
-static bool
-answer_for_cluster(HtableConnection *connection, const char *question, int yes_ttl_ms,
-				   bool (*ask) (HtableConnection *connection, const void *arg, const ClusterAnswer *last),
-				   const void *arg)
+bool
+htable_answer_for_cluster(HtableConnection *connection, const char *question, int yes_ttl_ms, HtableClusterQuestion ask,
+						  const void *arg)
 {
-	static HtableShared shared = {"htable_fdw_features", SHARED_ANSWERS, sizeof(ClusterAnswer)};
-	ClusterAnswer *answer = &((ClusterAnswerEntry *) htable_cache_enter(connection, HTABLE_CACHE_FEATURES, question,
-																		sizeof(ClusterAnswerEntry)))->answer;
+	static HtableShared shared = {"htable_fdw_features_2", SHARED_ANSWERS, sizeof(HtableClusterAnswer)};
+	ClusterAnswerEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FEATURES, question, sizeof(*entry));
+	HtableClusterAnswer *answer = &entry->answer;
 	uint64		cluster;
 	char	   *key;
 
@@ -149,7 +132,7 @@ ask_if_expired_cells_are_omitted(rc_admin *admin, rc_bytes name, void *omits, rc
 }
 
 static bool
-master_omits_expired_cells(HtableConnection *connection, const void *unused, const ClusterAnswer *last)
+master_omits_expired_cells(HtableConnection *connection, const void *unused, const HtableClusterAnswer *last)
 {
 	bool		omits = false;
 
@@ -161,11 +144,12 @@ master_omits_expired_cells(HtableConnection *connection, const void *unused, con
 bool
 htable_raw_reads_omit_expired_cells(HtableConnection *connection)
 {
-	return answer_for_cluster(connection, "raw reads", OMITS_EXPIRED_CELLS_TTL_MS, master_omits_expired_cells, NULL);
+	return htable_answer_for_cluster(connection, "raw reads", OMITS_EXPIRED_CELLS_TTL_MS, master_omits_expired_cells,
+									 NULL);
 }
 
 static bool
-server_of_read_is_new_enough(HtableConnection *connection, const void *arg, const ClusterAnswer *last)
+server_of_read_is_new_enough(HtableConnection *connection, const void *arg, const HtableClusterAnswer *last)
 {
 	const rc_read *read = arg;
 
@@ -177,29 +161,8 @@ htable_cluster_compares_positions(HtableConnection *connection, const char *tabl
 {
 	rc_read		read = {.table = htable_text_bytes(table_name),.ranges = &(rc_range) {.start = key},.nranges = 1};
 
-	return answer_for_cluster(connection, "positions", COMPARES_POSITIONS_TTL_MS, server_of_read_is_new_enough, &read);
-}
-
-/*
- * The table outlasts the coprocessor that has made it.  But without it, a cluster needs no answer of its master.  While
- * hbase:meta is unavailable, sessions that know their regions go on with the last answer.
- */
-static bool
-lacks_visibility_labels(HtableConnection *connection, const void *table_name, const ClusterAnswer *last)
-{
-	rc_error	err;
-
-	if (htable_locate_table(connection, LABELS_TABLE, last->until != 0 ? RENEWAL_TIMEOUT_MS : 0, NULL, &err))
-		return !htable_cluster_may_hide_cells(connection, htable_session_connect_timeout(connection));
-	if (err.status != RC_TABLE_MISSING && last->until == 0)
-		htable_raise(connection, table_name, &err);
-	return err.status == RC_TABLE_MISSING || last->is_yes;
-}
-
-bool
-htable_cluster_has_labels(HtableConnection *connection, const char *table_name)
-{
-	return !answer_for_cluster(connection, "no labels", NO_LABELS_TTL_MS, lacks_visibility_labels, table_name);
+	return htable_answer_for_cluster(connection, "positions", COMPARES_POSITIONS_TTL_MS, server_of_read_is_new_enough,
+									 &read);
 }
 
 /* ---- the report ---- */

@@ -625,7 +625,13 @@ static void
 invalidate_tables(Datum arg, Oid relid)
 {
 	for (HtableConnection *connection = connections; connection != NULL; connection = connection->next)
-		htable_rights_forget(connection->rights, relid);
+	{
+		for (struct HtableRights *rights = connection->rights; rights != NULL; rights = rights->next)
+		{
+			if (!OidIsValid(relid) || rights->relid == relid)
+				rights->statement = 0;
+		}
+	}
 }
 
 void

@@ -288,6 +288,18 @@ typedef enum HtableCacheKind
 extern void *htable_cache_find(HtableConnection *connection, HtableCacheKind kind, const char *table_name);
 extern void *htable_cache_enter(HtableConnection *connection, HtableCacheKind kind, const char *table_name, Size size);
 
+/* A connection's cached HBase permissions for one foreign table, or for the cluster. */
+struct HtableRights
+{
+	struct HtableRights *next;
+	Oid			relid;			/* The foreign table; InvalidOid in the entry for the cluster. */
+	bool		may_hide_cells;	/* Only in the cluster's entry: HBase may hide cells from users. */
+	char	   *unreadable_families;			/* Text that names the unreadable families; NULL if all are readable. */
+	bool		master_was_silent;		/* The master did not answer. */
+	int64		asked_at;		/* Time of the last request, in ms of the connection's clock. */
+	TimestampTz statement;		/* Start time of the statement that asked; 0 if the entry is invalid. */
+};
+
 /* Returns the head of the connection's list of cached HBase permissions. */
 extern struct HtableRights **htable_session_rights(HtableConnection *connection);
 /* Returns a memory context that lives as long as the connection. */
@@ -392,9 +404,6 @@ extern bool htable_cluster_compares_positions(HtableConnection *connection, cons
 
 /* Is it known that raw reads omit the cells whose own TTL has expired?  May ask the master, and survives its outage. */
 extern bool htable_raw_reads_omit_expired_cells(HtableConnection *connection);
-
-/* May cells have visibility labels?  The answer may be a minute old.  Errors of HBase name `table_name`. */
-extern bool htable_cluster_has_labels(HtableConnection *connection, const char *table_name);
 
 /* Reports in NOTICEs which capabilities the master lacks, and the region servers on which these ranges begin. */
 extern void htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n);
@@ -511,12 +520,16 @@ extern rc_storage_config *htable_storage_config(const HtableServerOptions *optio
 
 /*
  * Raises an error or warns, as the option partial_reads says, if HBase would hide part of the table from the user.
- * Always raises an error if `decides`, which means that a write depends on the read.  Errors: 42501, and failures of
- * the request to the master.
+ * If `decides`, a write depends on the read, and only htable_ignores_reported_permissions prevents the error.  Errors:
+ * 42501, and failures of the request to the master.
  */
 extern void htable_check_read_permissions(HtableConnection *connection, const HtableMapping *mapping, bool decides);
 
-/* Like htable_master_may for reading, but while there is no master it repeats the last answer, if there was one. */
+/* Has also the table's server partial_reads "allow"?  That is for masters which report no permissions, as Ranger's. */
+extern bool htable_ignores_reported_permissions(const HtableMapping *mapping);
+extern bool htable_server_allows_partial_reads(Oid serverid);
+
+/* Like htable_master_may for reading, but while there is no master it repeats any session's last answer. */
 extern bool htable_may_read_columns(HtableConnection *connection, const char *table_name, const rc_column *columns,
 									int ncolumns, bool *allowed, rc_error *err);
 
@@ -527,14 +540,14 @@ extern bool htable_permissions_are_unconfirmed(HtableConnection *connection);
 extern void htable_check_write_permissions(HtableConnection *connection, const char *table_name,
 										   const rc_column *columns, int ncolumns);
 
+/* May cells have visibility labels?  The answer may be a minute old.  Errors of HBase name `table_name`. */
+extern bool htable_cluster_has_labels(HtableConnection *connection, const char *table_name);
+
+/* May the cluster check permissions?  Likewise, but the answer may be five minutes old, and needs no master. */
+extern bool htable_cluster_has_acl_table(HtableConnection *connection, const char *table_name);
+
 /* May HBase hide cells from any user?  Assumes so if the master does not answer within `timeout` ms. */
 extern bool htable_cluster_may_hide_cells(HtableConnection *connection, int timeout);
-
-/*
- * Invalidates the cached permissions for a foreign table whose declaration has changed, or for all with InvalidOid.
- * Raises no error.
- */
-extern void htable_rights_forget(struct HtableRights *rights, Oid relid);
 
 /* ---- tablefamilies.c: the column families of tables, known to a connection ---- */
 

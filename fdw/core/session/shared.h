@@ -54,6 +54,20 @@ extern uint64 htable_shared_number(HtableShared *shared, const char *key);
 extern void htable_shared_drop_outdated(HtableShared *shared, const char *prefix,
 										bool (*is_outdated) (const void *answer, double arg), double arg);
 
+/* ---- hbase_features.c ---- */
+
+typedef struct HtableClusterAnswer
+{
+	int64		until;			/* Expiry time, in ms of the connections' clock. */
+	bool		is_yes;
+} HtableClusterAnswer;
+
+typedef bool (*HtableClusterQuestion) (HtableConnection *connection, const void *arg, const HtableClusterAnswer *last);
+
+/* Returns the session's answer to a question, or another session's, or else calls `ask` with the expired one. */
+extern bool htable_answer_for_cluster(HtableConnection *connection, const char *question, int yes_ttl_ms,
+									  HtableClusterQuestion ask, const void *arg);
+
 /* ---- kept_families.c ---- */
 
 typedef struct HtableKeptAnswer

@@ -37,6 +37,8 @@ static const char *
 why_declaration_has_no_keys(const HtableMapping *table)
 {
 	const HtableTableOptions *options = table->options;
+	bool		accepts_partial_reads = options->partial_reads != HTABLE_PARTIAL_READS_ERROR &&
+		!htable_ignores_reported_permissions(table);
 
 	if (!options->exclusive)
 		return "lacks the option \"exclusive\"";
@@ -45,8 +47,7 @@ why_declaration_has_no_keys(const HtableMapping *table)
 	if (options->shape != HTABLE_SHAPE_ROW || table->nkeys == 0 || !options->can->writes || options->as_of != NULL ||
 		options->raw)
 		return "does not show the current rows by their row keys";
-	if (options->row_ttl > 0 || options->on_bad_key != HTABLE_ON_BAD_ERROR ||
-		options->partial_reads != HTABLE_PARTIAL_READS_ERROR ||
+	if (options->row_ttl > 0 || options->on_bad_key != HTABLE_ON_BAD_ERROR || accepts_partial_reads ||
 		(options->indexes != NULL && table->own_indexes == NIL))
 		return "may hide rows by row_ttl, on_bad_key, partial_reads or an application's indexes";
 	for (int i = 0; i < table->natts; i++)

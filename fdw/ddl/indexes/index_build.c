@@ -224,7 +224,7 @@ create_hbase_table(const IndexBuild *build)
 	htable_family_use_server_compression(&family, set->connection);
 	htable_drop_index_table_if_unused(set->table->relid, build->userid, index->definition)->is_new = true;
 	htable_ddl_create_table(set->connection, index->entries->table_name, &family, 1, split_keys);
-	if (htable_session_options(set->connection)->auth == HTABLE_AUTH_KERBEROS)
+	if (htable_cluster_has_acl_table(set->connection, set->table->table_name))
 		ereport(NOTICE,
 				(errmsg("index \"%s\" is in the new HBase table \"%s\"", index->name,
 						htable_host_text(index->entries->table_name)),

@@ -188,9 +188,11 @@ htable_move_stored_columns(Oid relid)
 void
 htable_move_set_full_scan_options(Oid relid, bool whole)
 {
+	bool		checks_permissions = whole && !htable_server_allows_partial_reads(GetForeignServerIdByRelId(relid));
+
 	htable_migrate_set_option(relid, 0, "full_scan", whole ? "allow" : NULL);
 	if (htable_table_options(relid)->can->has_servers)
-		htable_migrate_set_option(relid, 0, "partial_reads", whole ? "error" : NULL);
+		htable_migrate_set_option(relid, 0, "partial_reads", checks_permissions ? "error" : NULL);
 }
 
 bool

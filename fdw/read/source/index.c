@@ -332,19 +332,18 @@ htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
 	return index != NULL && equal(index->layout, layout) ? index : NULL;
 }
 
-/*
- * May the HBase user read all of the index table? HBase's ACLs would otherwise omit index rows silently. As in
- * rights.c, the check applies only with Kerberos.
- */
+/* May the HBase user read all of the index table? HBase's ACLs would otherwise omit index rows silently. */
 static bool
 may_read_whole_index(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
 	const HtableMapping *entries = index->entries;
 	IndexAccessCacheEntry *access = get_index_access_entry(connection, index);
+	bool		is_waived = index->definition != NULL ? htable_ignores_reported_permissions(table) :
+		table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW;
 
-	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
-		(table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW && index->definition == NULL) ||
-		htable_session_now(connection) < access->permitted_until || !htable_cluster_may_hide_cells(connection, 0))
+	if (is_waived || htable_session_options(connection)->storage != NULL ||
+		htable_session_now(connection) < access->permitted_until ||
+		!htable_cluster_has_acl_table(connection, table->table_name) || !htable_cluster_may_hide_cells(connection, 0))
 		return true;
 	for (int i = 0; i < Max(entries->nfamilies, 1); i++)
 	{
