@@ -93,7 +93,9 @@ typedef struct HtableBackupEvent
 	FullTransactionId xid;		/* The transaction or subtransaction that has stored it. */
 	ItemPointerData tid;
 	int64		ttl;			/* In a start, what renewals inherit, in microseconds.  Its column is "cluster". */
-	Oid			role;			/* In a start, the role that acts in HBase, if known.  Its column is "server_name". */
+	/* In a start, the role that acts in HBase, if known.  The column "server_name" has both, separated by a blank. */
+	Oid			role;
+	const char *role_name;
 } HtableBackupEvent;
 
 /* Is there a table htable_backup.base, whoever owns it? */

@@ -421,7 +421,7 @@ htable_event_insert(Relation base, HtableBackupEvent *event, bool survives_abort
 	set_text(&row, BASE_BACKUP, event->backup, false);
 	set_text(&row, BASE_SERVER_NAME, event->server_name, false);
 	if (OidIsValid(event->role))
-		set_text(&row, BASE_SERVER_NAME, psprintf("%u", event->role), false);
+		set_text(&row, BASE_SERVER_NAME, psprintf("%u %s", event->role, event->role_name), false);
 	set_text(&row, BASE_TABLE_NAME, event->table_name, true);
 	set_text(&row, BASE_SNAPSHOT, event->snapshot, false);
 	set_text(&row, BASE_GAP, event->gap, false);
@@ -469,7 +469,13 @@ event_of_row(const Row *row, HtableEventKind kind, ItemPointerData tid)
 	{
 		event->ttl = (int64) event->cluster;
 		event->cluster = 0;
-		event->role = event->server_name != NULL ? atooid(event->server_name) : InvalidOid;
+	}
+	if (kind == HTABLE_EVENT_BACKUP && event->server_name != NULL)
+	{
+		char	   *end;
+
+		event->role = (Oid) strtoul(event->server_name, &end, 10);
+		event->role_name = *end == ' ' ? end + 1 : end;
 		event->server_name = NULL;
 	}
 	return event;

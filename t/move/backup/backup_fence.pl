@@ -189,8 +189,10 @@ like($app->renewed, qr/^renewal/, '... that closes by itself');
 $app->both('UPDATE item@ SET n = 3 WHERE id < 5');
 is(faults($pg->db, 'item') . $app->obstacle, '', '... and it writes');
 
-# Another server has lower positions in the WAL than the log that it inherits.
+# Another server has lower positions in the WAL than the log that it inherits, and other OIDs for its roles.
 my $new = HTableNode->new('other', HTableBackup::SETTINGS);
+$_->run('CREATE ROLE alice SUPERUSER') for $pg, $new;
+$pg->run('CREATE USER MAPPING FOR alice SERVER hbase', 'SET ROLE alice', 'CALL htable_backup()', 'RESET ROLE');
 $new->shell("pg_dump -U postgres -h $pg->{home} -C app | psql -Xq -U postgres -v ON_ERROR_STOP=1 postgres")
 	or die $new->printed;
 $pg->finish;
@@ -198,6 +200,9 @@ $pg->finish;
 $app->{pg} = $new;
 like(said($new->db, 'TABLE item'), qr/^55000 .*another PostgreSQL cluster/s, 'another cluster is fenced');
 $new->run('SELECT htable_backup_take_over()');
+my $renewal = $app->renewed;
+like($new->value("SELECT server_name FROM htable_backup.base WHERE backup = '$renewal' AND kind = 'backup'"),
+	qr/ alice$/, 'its renewals find the role of the backups by its name');
 $app->backup;
 $app->both('UPDATE item@ SET n = 4 WHERE id < 9', 'DELETE FROM item@ WHERE id = 2');
 is($app->restore($copy = $app->template) . faults($copy, 'item'), '', 'after its take-over, its backups are exact');
