@@ -79,6 +79,7 @@ typedef struct rc_net_version
 	bool		compared;		/* the version must currently have the value `seen` in HBase */
 	rc_bytes	seen;			/* data is NULL if the version must not exist */
 	bool		is_first;		/* with `compared` and no `seen`: the column must have no other version either */
+	bool		is_newest;		/* the column must have no later version, which would hide this one */
 } rc_net_version;
 
 /* The net change of one row, with its conditions. */

@@ -16,9 +16,10 @@
 #define NETROW_FLAG_CONTRADICTED	2
 #define NETROW_FLAG_EXACT			4
 
-/* Flag bits for the rc_net_version fields compared and is_first. */
+/* Flag bits for the rc_net_version fields compared, is_first and is_newest. */
 #define VERSION_FLAG_COMPARED		1
 #define VERSION_FLAG_FIRST			2
+#define VERSION_FLAG_NEWEST			4
 
 static void
 put_length_and_bytes(rc_buf *out, rc_bytes bytes)
@@ -108,7 +109,7 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
 		rc_buf_put_u64(&out, (uint64_t) version->timestamp);
 		rc_buf_put_u64(&out, (uint64_t) version->ttl);
 		rc_buf_put_u8(&out, (version->compared ? VERSION_FLAG_COMPARED : 0) |
-					  (version->is_first ? VERSION_FLAG_FIRST : 0));
+					  (version->is_first ? VERSION_FLAG_FIRST : 0) | (version->is_newest ? VERSION_FLAG_NEWEST : 0));
 		rc_buf_put_u32(&out, version->seen.data == NULL ? ABSENT_VALUE_LENGTH_MARKER : (uint32_t) version->seen.len);
 		rc_buf_put(&out, version->seen.data, version->seen.len);
 	}
@@ -182,6 +183,7 @@ read_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
 		flags = rc_reader_u8(in);
 		versions[i].compared = (flags & VERSION_FLAG_COMPARED) != 0;
 		versions[i].is_first = (flags & VERSION_FLAG_FIRST) != 0;
+		versions[i].is_newest = (flags & VERSION_FLAG_NEWEST) != 0;
 		versions[i].seen = read_value(in, rc_reader_u32(in));
 	}
 	return versions != NULL;

@@ -12,6 +12,7 @@
 
 #include "access/sysattr.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -99,7 +100,7 @@ read_may_lead_to_lost_update(const ForeignScan *plan, const HtableMapping *mappi
 	const List *target = list_nth(plan->fdw_private, HTABLE_PRIVATE_TARGET);
 	bool		is_changed = plan->operation != CMD_SELECT || (target != NIL && intVal(linitial(target)) != CMD_SELECT);
 
-	return IsolationUsesXactSnapshot() && !XactReadOnly && !mapping->has_mvcc && !is_changed;
+	return IsolationUsesXactSnapshot() && !RecoveryInProgress() && !mapping->has_mvcc && !is_changed;
 }
 
 static void

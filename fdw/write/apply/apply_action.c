@@ -314,6 +314,7 @@ htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *r
 	form.guarded = needs_timestamp_guard(apply, row, &action, now);
 	form.tests_scopes = row->contended && row->net.nscopes > 0;
 	form.put_at = form.guarded ? hot_row_put_timestamp(apply, row, &action) : 0;
+	form.rejected = row->refusals > 0 ? &row->current : NULL;
 	form.witness = choose_witness_of_existence(apply, row);
 	form.copies_time = puts_may_inherit_tested_timestamp(apply, row, &action, now);
 

@@ -43,14 +43,22 @@ filter_every_cell_of_family(rc_bytes family, List *tests)
 
 /* ---- whole families ---- */
 
-/* Returns a filter which requires each cell of the family to have one of the timestamps that were read. */
+/*
+ * Returns a filter which requires each cell of the family to have one of the timestamps that were read.  HBase also
+ * shows it the older versions of an empty qualifier, since it cannot seek over the family's delete markers.  So after a
+ * rejection, that column may have any timestamp.
+ */
 static rc_filter *
-filter_family_timestamps_unchanged(const FamilyCells *family)
+filter_family_timestamps_unchanged(const FamilyCells *family, const rc_row *rejected)
 {
 	int64	   *times = palloc_extended(sizeof(int64) * Max(family->nstored, 1), MCXT_ALLOC_HUGE);
 	size_t		n = htable_distinct_times(family->stored, family->nstored, times);
+	List	   *tests = n > 0 ? list_make1(rc_filter_timestamps(host, times, n)) : NIL;
+	rc_bytes	empty = htable_text_bytes("");
 
-	return filter_every_cell_of_family(family->name, n > 0 ? list_make1(rc_filter_timestamps(host, times, n)) : NIL);
+	if (rc_net_find_stored(rejected, family->name, empty) != NULL)
+		tests = lappend(tests, rc_filter_qualifier(host, RC_EQUAL, empty));
+	return filter_every_cell_of_family(family->name, tests);
 }
 
 /*
@@ -227,7 +235,7 @@ htable_make_timestamp_guard(const rc_netrow *net, const HtableConditionInputs *f
 			family.nwritten > HTABLE_MAX_GUARDED_COLUMNS;
 
 		if (form->guarded ? as_whole : in_scope && !names_columns)
-			guard.filters = lappend(guard.filters, filter_family_timestamps_unchanged(&family));
+			guard.filters = lappend(guard.filters, filter_family_timestamps_unchanged(&family, form->rejected));
 		else if (form->guarded && family.nwritten > 0)
 			add_column_timestamp_filters(&guard, &family, since, form->put_at);
 		if (names_columns)

@@ -165,6 +165,23 @@ htable_delete_flush(HtableModify *modify)
 	MemoryContextReset(modify->temp);
 }
 
+void
+htable_flush_deletes_of_statement(const HtableModify *modify)
+{
+	ListCell   *lc;
+
+	foreach(lc, modify->estate->es_opened_result_relations)
+	{
+		const ResultRelInfo *relinfo = lfirst(lc);
+		bool		is_ours = relinfo->ri_FdwRoutine != NULL && htable_is_ours(relinfo->ri_FdwRoutine);
+		HtableModify *other = is_ours ? relinfo->ri_FdwState : NULL;
+
+		if (other != NULL && other->operation == CMD_DELETE &&
+			strcmp(other->mapping->table_name, modify->mapping->table_name) == 0)
+			htable_delete_flush(other);
+	}
+}
+
 static void
 delete_part(HtableModify *modify, const ItemPointerData *place)
 {

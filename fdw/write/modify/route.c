@@ -521,9 +521,8 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		lock_withdrawn_keys(modify, change);
 		htable_pending_add(mapping->serverid, mapping->table_name, &modify->origin, modify->command, change->key,
 						   &change->net, added);
-		if (unlikely(htable_has_read_without_snapshot()))
-			htable_refuse_lost_update(modify->apply->connection, htable_route_pending(modify), change->key,
-									  modify->origin.is_of_cells);
+		if (unlikely(htable_may_lose_updates()))
+			htable_refuse_lost_update(modify->apply->connection, htable_route_pending(modify), change->key);
 		/* A change without writes, or one that withdraws an insert, has read the row but leaves no image. */
 		htable_lock_key_unless_written(mapping, change->key);
 		if (modify->indexes != NULL)

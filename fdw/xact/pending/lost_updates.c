@@ -6,8 +6,9 @@
  * has read.  Tables with "mvcc" know their snapshots.  For the others, the transaction notes the position in
  * write_stamps.c before its first query of each HBase table, and fails if it changes what has been written since.
  *
- * Two changes of a row conflict if they concern one column family.  If both are of shape "cells", they must concern
- * one cell.  Only COMMITs of this server are known, so other programs and mode "through" stay unnoticed.
+ * Two changes of a row conflict if they concern one column family.  If both only write versions or delete columns,
+ * as shape "cells" does, they must concern one cell.  Only COMMITs of this server are known, so other programs and
+ * mode "through" stay unnoticed.
  *
  * In any isolation level, the same writes tell a DELETE of a cell that another one has come first.
  */
@@ -35,6 +36,8 @@ static struct
 	HTAB	   *writes;			/* A copy of the shared ring, which would have to be searched for each row. */
 	uint64		first_write;	/* The copy has the writes from this one on, and before the next. */
 	uint64		next_write;
+	bool		deletes_cells;
+	HtableWritePosition first_deletion; /* With deletes_cells, the position before the first such statement. */
 }			known;
 
 /* ---- first reads ---- */
@@ -69,16 +72,27 @@ htable_note_read_without_snapshot(const char *table_name)
 		first->position = position;
 }
 
-bool
-htable_has_read_without_snapshot(void)
+HtableWritePosition
+htable_note_deletion_of_cells(void)
 {
-	return known.first_reads != NULL;
+	HtableWritePosition position = htable_write_position();
+
+	if (!known.deletes_cells)
+		known.first_deletion = position;
+	known.deletes_cells = true;
+	return position;
+}
+
+bool
+htable_may_lose_updates(void)
+{
+	return known.first_reads != NULL || known.deletes_cells;
 }
 
 void
 htable_lost_updates_at_end(void)
 {
-	known.first_reads = known.writes = NULL;
+	memset(&known, 0, sizeof(known));
 }
 
 /* ---- the writes since then ---- */
@@ -125,6 +139,22 @@ htable_cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId ce
 	if (!htable_row_may_be_written(table, row, since.clock) || !copy_new_writes(since.nwrites))
 		return false;
 	return count_writes_up_to(htable_id_of_deletion(cell)) > Max(since.nwrites, count_writes_up_to(cell));
+}
+
+bool
+htable_change_repeats_deletion(HtableConnection *connection, const char *table_name, rc_bytes key, const rc_netrow *net)
+{
+	HtableRowId table = htable_rowlock_id(connection, table_name, (rc_bytes) {0});
+	HtableRowId row = htable_rowlock_id(connection, table_name, key);
+
+	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells && known.deletes_cells; cell++)
+	{
+		if (cell->value.data == NULL &&
+			htable_cell_was_deleted_since(table, row, htable_id_of_cell(row, cell->family, cell->qualifier),
+										  known.first_deletion))
+			return true;
+	}
+	return false;
 }
 
 /* ---- the test of a change ---- */
@@ -174,7 +204,7 @@ any_family_conflicts(const ChangedRow *row, const rc_net_families *families)
 }
 
 static bool
-change_conflicts(const ChangedRow *row, bool is_of_cells)
+change_conflicts(const ChangedRow *row)
 {
 	const rc_netrow *net = &row->net;
 	bool		conflicts = any_family_conflicts(row, &net->emptied);
@@ -186,7 +216,7 @@ change_conflicts(const ChangedRow *row, bool is_of_cells)
 	for (size_t i = 0; i < net->nexists; i++)
 		conflicts |= any_family_conflicts(row, &net->exists[i]);
 	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells; cell++)
-		conflicts |= is_of_cells ? cell_conflicts(row, cell->family, cell->qualifier) :
+		conflicts |= cell->value.data == NULL ? cell_conflicts(row, cell->family, cell->qualifier) :
 			family_conflicts(row, cell->family);
 	/* Only an upsert's version takes the place of a value.  An inserted or deleted one concerns just itself. */
 	for (const rc_net_version *version = net->versions; version < net->versions + net->nversions; version++)
@@ -198,10 +228,10 @@ change_conflicts(const ChangedRow *row, bool is_of_cells)
 }
 
 void
-htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key, bool is_of_cells)
+htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key)
 {
 	const char *table_name = htable_pending_table_name(pending);
-	const FirstRead *first = search_first_read(table_name, HASH_FIND, NULL);
+	const FirstRead *first = known.first_reads != NULL ? search_first_read(table_name, HASH_FIND, NULL) : NULL;
 	HtableRowId table;
 	ChangedRow	row;
 	bool		has_all_writes;
@@ -217,7 +247,7 @@ htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pen
 	has_all_writes = copy_new_writes(row.since);
 	/* The table's ID stands for the rows that a COMMIT could not name. */
 	row.is_unknown = !has_all_writes || count_writes_up_to(table) > row.since;
-	if (change_conflicts(&row, is_of_cells))
+	if (change_conflicts(&row))
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not serialize access due to concurrent update"),

@@ -172,6 +172,15 @@ extern int	htable_errhint_for_conflict(bool is_of_counter);
 /* Like htable_rowlock_acquire, for a lock that must leave the borrowed ones to the rows. */
 extern void htable_rowlock_acquire_without_loan(HtableRowId row, int modes);
 
+/* Has the transaction locked the row so that no other can commit a cell of it? */
+extern bool htable_rowlock_blocks_commits(HtableRowId row);
+
+/*
+ * Locks a cell of a row without a loan.  If the transaction blocks the COMMIT of the cell's holder, it goes on without
+ * the lock, and leaves the conflict to that COMMIT.
+ */
+extern void htable_rowlock_acquire_cell(HtableRowId row, HtableRowId cell);
+
 /* Raises 54000 if the transaction has reached its limit of row locks, and does not hold this row yet. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);
 
@@ -212,7 +221,7 @@ extern uint64 htable_rowlock_session_of_row(const char *table_name, rc_bytes key
 
 /* ---- write_stamps.c: recent writes of COMMITs ---- */
 
-/* Number of writes that the ring keeps, in 8 MB.  Each family of a row is one, and in shape "cells" also each cell. */
+/* Number of writes that the ring keeps, in 8 MB.  Each family of a row is one, as is each version or deleted column. */
 #define HTABLE_MAX_RECENT_WRITES	(1 << 20)
 
 /* Stamps the rows that a COMMIT has written to one table. */
@@ -233,7 +242,7 @@ typedef struct HtableWritePosition
 	uint64		nwrites;		/* Number of writes that have entered the ring. */
 } HtableWritePosition;
 
-/* Returns the ID under which the ring notes that shape "cells" has written some cell of a row's family. */
+/* Returns the ID under which the ring notes that only single cells of a row's family were written. */
 static inline HtableRowId
 htable_id_of_some_cell(HtableRowId family)
 {
@@ -255,9 +264,12 @@ extern HtableRowStamper htable_stamp_table(HtableConnection *connection, const c
 extern void htable_stamp_row(HtableRowStamper *stamper, rc_bytes key, bool moves);
 extern void htable_stamp_unknown_rows(HtableConnection *connection, const char *table_name, bool moves);
 
-/* Add to the ring a family of the row that was stamped last, or all that its change writes.  They raise no error. */
+/*
+ * Add to the ring a family of the row that was stamped last, or all that its change has written over the cells `stored`.
+ * They raise no error.
+ */
 extern void htable_stamp_family(HtableRowStamper *stamper, rc_bytes family);
-extern void htable_stamp_change(HtableRowStamper *stamper, const rc_netrow *net, bool is_of_cells);
+extern void htable_stamp_change(HtableRowStamper *stamper, const rc_netrow *net, const rc_row *stored);
 
 /* Returns zeros if there is no shared memory, without which no COMMIT writes either. */
 extern HtableWritePosition htable_write_position(void);
@@ -284,7 +296,6 @@ typedef struct HtableChangeOrigin
 	bool		has_marker;
 	HtableDeleteTimestamp delete_timestamp;
 	bool		has_ttl;		/* The foreign table has a column ":ttl". */
-	bool		is_of_cells;	/* The foreign table has shape "cells". */
 } HtableChangeOrigin;
 
 /*
@@ -433,22 +444,30 @@ extern void htable_pending_make_read_only(Size headroom);
  */
 extern rc_bytes htable_step_back_in_changed_keys(HtablePending *pending, rc_bytes key);
 
-/* ---- lost_updates.c: REPEATABLE READ for tables without snapshots ---- */
+/* ---- lost_updates.c: conflicts that no condition of a change detects ---- */
 
-/* Called before a query reads the HBase table. */
+/* Called before a query in REPEATABLE READ reads an HBase table without a snapshot. */
 extern void htable_note_read_without_snapshot(const char *table_name);
-extern bool htable_has_read_without_snapshot(void);
+
+/* Called before a DELETE reads cells.  Returns the position for htable_cell_was_deleted_since. */
+extern HtableWritePosition htable_note_deletion_of_cells(void);
+
+/* Has the transaction made one of these calls?  Otherwise the tests below find nothing. */
+extern bool htable_may_lose_updates(void);
 
 /*
  * Raises 40001 if the buffered change of a row would overwrite what another transaction has committed since the table's
- * first read.  Needs htable_has_read_without_snapshot.
+ * first read.
  */
-extern void htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key,
-									  bool is_of_cells);
+extern void htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key);
 
 /* Is a deletion known to be the last write of a cell since then?  The IDs are those of its table, row and itself. */
 extern bool htable_cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell,
 										  HtableWritePosition since);
+
+/* Has another transaction deleted a column that this change deletes, since the first DELETE of cells began? */
+extern bool htable_change_repeats_deletion(HtableConnection *connection, const char *table_name, rc_bytes key,
+										   const rc_netrow *net);
 
 extern void htable_lost_updates_at_end(void);
 

@@ -366,14 +366,34 @@ htable_rowlock_acquire(HtableRowId row, int modes)
 	return htable_rowlock_acquire_within(row, modes, modes == HTABLE_LOCK_KEY_SHARE);
 }
 
-void
-htable_rowlock_acquire_without_loan(HtableRowId row, int modes)
+static bool
+lock_without_loan(HtableRowId row, int modes, bool no_wait)
 {
 	bool		is_below_limit = count_rows_locked_by_xact() + allowance.borrowed <
 		max_row_locks_per_transaction(false);
 
 	attach_and_purge_lock_table();
-	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);
+	return lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, no_wait);
+}
+
+void
+htable_rowlock_acquire_without_loan(HtableRowId row, int modes)
+{
+	(void) lock_without_loan(row, modes, false);
+}
+
+/* A COMMIT of cells locks their row as an UPDATE does. */
+bool
+htable_rowlock_blocks_commits(HtableRowId row)
+{
+	return htable_rowlock_is_held(row, HTABLE_LOCK_WRITE) || htable_rowlock_is_held(row, HTABLE_LOCK_SHARE);
+}
+
+void
+htable_rowlock_acquire_cell(HtableRowId row, HtableRowId cell)
+{
+	if (!lock_without_loan(cell, HTABLE_LOCK_WRITE, true) && !htable_rowlock_blocks_commits(row))
+		htable_rowlock_acquire_without_loan(cell, HTABLE_LOCK_WRITE);
 }
 
 void

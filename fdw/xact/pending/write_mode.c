@@ -81,8 +81,7 @@ htable_change_origin(const HtableMapping *mapping, Oid userid)
 		.sentinel = {sentinel.family, sentinel.qualifier},
 		.has_marker = mapping->has_marker && sentinel.column == NULL,
 		.delete_timestamp = mapping->options->delete_timestamp,
-		.has_ttl = mapping->ttl != NULL,
-		.is_of_cells = mapping->options->shape == HTABLE_SHAPE_CELLS
+		.has_ttl = mapping->ttl != NULL
 	};
 }
 

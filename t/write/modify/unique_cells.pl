@@ -30,6 +30,7 @@ $db->do(<<~"END");
 	CREATE FOREIGN TABLE brief ($cell, ttl interval OPTIONS (column ':ttl')) $table, shape 'cells');
 	CREATE FOREIGN TABLE checked ($cell, CHECK (v <> q)) $table, shape 'cells');
 	CREATE FOREIGN TABLE whole ($key, q text) $table);
+	CREATE FOREIGN TABLE unread ($key, n int) SERVER hbase OPTIONS (table_name '$hbase', family 'd');
 	CREATE FOREIGN TABLE versions ($key, $time, q text) $table, shape 'versions')
 	END
 $_->do(q{SET client_min_messages = error; SET lock_timeout = '30s'}) for $db, $other;
@@ -50,14 +51,15 @@ sub sql { my ($text) = @_; return $text =~ s/@/'$row'/gr }
 sub run { my ($sql, $session) = @_; return outcome($session // $db, sql($sql)) }
 sub stored { my ($name) = @_; return run('SELECT q, v FROM ' . ($name // 'c') . ' WHERE k = @') }
 
+sub is_blocked { return $other->selectrow_array("SELECT pg_backend_pid() = ANY (pg_blocking_pids($db->{pg_pid}))") }
+
 # Runs a statement that must wait for the other session's, and then ends that session's transaction.
 sub behind
 {
 	my ($first, $end, $statement) = @_;
 	$other->do(sql($_)) for 'BEGIN', $first;
 	$db->do(sql($statement), { pg_async => PG_ASYNC });
-	my $is_blocked = "SELECT pg_backend_pid() = ANY (pg_blocking_pids($db->{pg_pid}))";
-	wait_for(30, sub { $db->pg_ready || $other->selectrow_array($is_blocked) });
+	wait_for(30, sub { $db->pg_ready || is_blocked() });
 	my $has_waited = !$db->pg_ready;
 	$other->do($end);
 	my $count;
@@ -108,6 +110,23 @@ new_row();
 run(q{INSERT INTO brief VALUES (@, 'a', 'old', '1 h')});
 is(run("INSERT INTO brief VALUES (@, 'a', 'new', '2 h') $replace, ttl = EXCLUDED.ttl") . stored(), '1a,new',
 	'an upsert may set the TTL');
+is(run("INSERT INTO brief VALUES (@, 'a', 'newer') $replace"), 'SQLSTATE 0A000', '... but not omit it');
+
+new_row();
+$t->htool(put($hbase, $row, 'm', 'q', 'ahead', (time + 60) * 1000));
+is(run("INSERT INTO through VALUES (@, 'q', 'new') $replace") . stored(), '1q,new',
+	'DO UPDATE in mode through replaces a cell from the future');
+
+for my $insert ('c SELECT * FROM d', 'c SELECT * FROM d ON CONFLICT DO NOTHING', 'upserts SELECT * FROM d')
+{
+	new_row('old');
+	is(run("WITH d AS (DELETE FROM c WHERE k = @ RETURNING k, q, v || '!') INSERT INTO $insert") . stored(), '1q,old!',
+		"a cell that WITH deletes can be inserted again: $insert");
+}
+
+new_row('old');
+is(run(q{UPDATE whole SET k = k || 'x' WHERE k = @; INSERT INTO c VALUES (@, 'q', 'new')}) . stored(), '1q,new',
+	'... and so can one whose row has got a new key');
 
 new_row(qw(older old));
 $db->do(sql($_)) for 'BEGIN', 'DELETE FROM c WHERE k = @', q{INSERT INTO c VALUES (@, 'q', 'new')}, 'COMMIT';
@@ -156,6 +175,29 @@ for my $race ([ $delete, 'COMMIT', $delete, '0, ', 'of two DELETEs, only the fir
 }
 
 new_row('old');
+run('INSERT INTO unread VALUES (@, 1)');
+my $count = 'UPDATE unread SET n = n - 1 WHERE k = @';
+is(behind("$delete; $count", 'COMMIT', $delete), '0, ', 'a DELETE is also known beside an UPDATE of its row');
+
+# The lone statement has its cell, and its COMMIT waits for the row.
+for my $race ([ $delete, 'old' ], [ $renew, 'old' ], [ sprintf($claim, 'new') . ' ON CONFLICT DO NOTHING' ])
+{
+	my ($statement, @values) = @$race;
+	new_row(@values);
+	run('INSERT INTO unread VALUES (@, 1)');
+	$other->do(sql($_)) for 'BEGIN', $count;
+	$db->do(sql($statement), { pg_async => PG_ASYNC });
+	wait_for(30, sub { is_blocked() });
+	is(run($statement, $other) . state_of($other, 'COMMIT') . ', ' . sqlstate_of($db, sub { $db->pg_result }),
+		'1, 40001', "the holder of a row goes first, without a deadlock: $statement");
+}
+
+new_row('old');
+$db->do(sql($_)) for 'BEGIN', $renew;
+run(q{UPDATE whole SET q = q || '!' WHERE k = @}, $other);
+is(state_of($db, 'COMMIT') . ', ' . stored(), '40001, q,old!', 'a later write does not hide an upsert silently');
+
+new_row('old');
 my $again = q{DELETE FROM c WHERE k = @; INSERT INTO c VALUES (@, 'q', '%s')};
 is(behind(sprintf($again, 'first'), 'COMMIT', sprintf $again, 'second'), '1, q,second',
 	'two sessions delete and insert one cell in turn');
@@ -176,6 +218,11 @@ new_row();
 $db->do(sql($_)) for 'BEGIN', q{INSERT INTO c SELECT @, i, 'ours' FROM generate_series(1, 12000) i};
 is(run(q{INSERT INTO c VALUES (@, '12000', 'theirs')}, $other), 1, 'a load borrows no locks for its cells');
 is(state_of($db, 'COMMIT') . ', ' . stored(), '40001, 12000,theirs', '... and its COMMIT finds the duplicate');
+
+run(q{INSERT INTO c SELECT @, i, '' FROM generate_series(20001, 32000) i});
+$db->do(sql($_)) for 'BEGIN', 'DELETE FROM c WHERE k = @';
+is(run(q{DELETE FROM c WHERE k = @ AND q = '32000'}, $other) . state_of($db, 'COMMIT'), '140001',
+	'... or the second DELETE of a cell');
 
 $t->finish;
 done_testing();

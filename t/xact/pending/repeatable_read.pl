@@ -81,7 +81,8 @@ for my $change ($store, 'UPDATE t SET n = 70, m = 1 WHERE k = @', 'UPDATE t SET 
 }
 is($db->selectrow_array("SELECT n FROM t WHERE k = '$row'"), 150, 'the other change stays');
 is(attempt($_, $deposit, $store), '40001 at UPDATE', "a read: $_")
-	for 'SELECT count(*), sum(n) FROM t', 'SELECT FROM joined WHERE k = @', "$read FOR KEY SHARE";
+	for 'SELECT count(*), sum(n) FROM t', 'SELECT FROM joined WHERE k = @', "$read FOR KEY SHARE",
+	"SAVEPOINT s; SET TRANSACTION READ ONLY; $read; RELEASE s";
 is(attempt($read, 'other: UPDATE extra SET x = 1 WHERE k = @', 'UPDATE joined SET n = 1 WHERE k = @'),
 	'40001 at UPDATE', 'a table conflicts with writes to all its families');
 is(attempt($read, 'other: UPDATE extra SET x = 1 WHERE k = @', q{UPDATE t SET k = k || 'x' WHERE k = @}),
@@ -113,6 +114,9 @@ is(attempt(q{UPDATE t SET n = 0 WHERE k = 'none'; DELETE FROM t WHERE k = 'none'
 is(attempt($read, q{other: INSERT INTO c VALUES (@, 'c', 'new'); UPDATE extra SET x = 1 WHERE k = @}, $store), 'ok',
 	'writes to other families');
 is(attempt('TABLE c', 'other: ' . sprintf($set_cell, 'b'), sprintf $set_cell, 'a'), 'ok', 'another cell of the row');
+is(attempt('TABLE c', 'other: ' . sprintf($set_cell, 'b') . "; $store", q{DELETE FROM c WHERE k = @ AND q = 'a'},
+		'UPDATE extra SET x = 1 WHERE k = @'),
+	'ok', '... also beside UPDATEs of other families');
 is(attempt($read, 'other: DELETE FROM t WHERE k = @', 'INSERT INTO t VALUES (@, 1, 1)', $store), 'ok',
 	'an INSERT after a DELETE, and an UPDATE of the new row');
 is(attempt('TABLE c', 'other: DELETE FROM c WHERE k = @', q{INSERT INTO c VALUES (@, 'a', 'new')}), 'ok',
