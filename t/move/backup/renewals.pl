@@ -102,7 +102,18 @@ subtest 'the role' => sub {
 	$pg->run(sprintf $break, 'bob');
 	is($next_renewal->(), 1, '... and does not change the role');
 
-	$pg->run(sprintf($repair, 'postgres'), 'CREATE USER MAPPING FOR PUBLIC SERVER hbase',
+	my $last_start = q{FROM htable_backup.base WHERE kind = 'backup' ORDER BY lsn DESC LIMIT 1};
+	my $next_role = sub { $next_renewal->() . ' ' . $pg->value("SELECT split_part(server_name, ' ', 2) $last_start") };
+	my @call = ('SET ROLE alicia', q{CALL htable_backup('14 days')}, 'RESET ROLE');
+	$pg->run(sprintf($repair, 'postgres'), sprintf $break, 'alicia');
+	is($next_role->(), '1 postgres', 'a superuser renews the backup if the role cannot connect');
+	$pg->run(sprintf($repair, 'alicia'), @call);
+	is($next_role->(), '1 alicia', '... until the role calls again');
+	$pg->run("DELETE FROM htable_backup.base WHERE kind = 'end' AND backup = (SELECT backup $last_start)");
+	is($next_role->(), '1 postgres', '... and also if its renewal has not finished');
+
+	$pg->run(@call);
+	$pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase',
 		'DROP OWNED BY alicia, bob', 'DROP ROLE alicia, bob');
 	is($next_renewal->(), 1, 'without that role, a superuser renews the backup');
 	$pg->run('DROP USER MAPPING FOR PUBLIC SERVER hbase');
