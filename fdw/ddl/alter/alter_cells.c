@@ -457,12 +457,21 @@ htable_check_column_cell_is_unique(HtableMigration *migration, AttrNumber attnum
 	const char *name = pstrdup(NameStr(att->attname));
 	CellSpec	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
 	List	   *specs = cell_specs_in_use(migration, attnum);
+	bool		is_generated = att->attgenerated != '\0';
 
 	if (compat_attribute_is_virtual(att) || htable_migrate_get_option(relid, attnum, "column") != NULL ||
 		column_is_in_key_option(relid, name))
 		return;
 	if (is_cell_of_single_column(specs, cell))
+	{
 		assign_unused_cell(migration, attnum, name, specs);
+		if (!is_generated)
+			ereport(WARNING,
+					(errmsg("column \"%s\" of foreign table \"%s\" gets a new, empty cell",
+							name, RelationGetRelationName(migration->rel)),
+					 errdetail("Another column shows the cell with its name."),
+					 errhint("To show that cell in both, set the new column's option \"column\" to its name.")));
+	}
 	else if (any_cell_spec_covers_cell(relid, specs, cell))
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" shows the same cell as another column",
