@@ -66,6 +66,9 @@ $db->do('ROLLBACK');
 
 # ---- a family that cannot be seen ----
 
+is(as('alice', 'BEGIN', q{INSERT INTO person VALUES ('k1', 'Ana')}, q{UPDATE person SET k = 'k9' WHERE k = 'k1'}),
+	'42501', 'a new key would leave an undeclared family behind');
+
 my $hidden = $t->table('hidden');
 $t->htool("create\t$hidden\ta;b;c", "grant\talice\t$hidden\t-\t-\tC",
 	(map { "grant\talice\t$hidden\t$_\t-\tR" } qw(a c)), map { put($hidden, 'k', $_, 'q', 'v') } qw(a b));

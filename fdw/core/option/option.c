@@ -476,7 +476,7 @@ static const HtableOption rows[] = {
 	.choices = shape_choices},
 	{ForeignTableRelationId, "max_versions", HTABLE_OPTION_INTEGER, NULL, IN_TABLE(max_versions),
 		"With shapes versions and cells, how many of each cell's newest versions are read. The default is all, "
-		"but 1 in shape cells without a :timestamp column and without raw.",
+		"but 1 in shape cells without :timestamp or raw.",
 	.min = 1, .max = INT_MAX},
 	{ForeignTableRelationId, "as_of", HTABLE_OPTION_STRING, NULL, IN_TABLE(as_of),
 		"The point in time at which the table is read, as a timestamp with time zone or as milliseconds since 1970.",

@@ -293,6 +293,7 @@ struct HtableRights
 {
 	struct HtableRights *next;
 	Oid			relid;			/* The foreign table; InvalidOid in the entry for the cluster. */
+	bool		of_all_families;	/* The entry concerns whole rows, whichever families the table declares. */
 	bool		may_hide_cells;	/* Only in the cluster's entry: HBase may hide cells from users. */
 	char	   *unreadable_families;			/* Text that names the unreadable families; NULL if all are readable. */
 	bool		master_was_silent;		/* The master did not answer. */

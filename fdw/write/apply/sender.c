@@ -21,8 +21,8 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
-/* Size of an HBase KeyValue without its row key, family, qualifier and value. */
-#define KEYVALUE_OVERHEAD_BYTES	20
+/* Size of an HBase KeyValue and its length, without its row key, family, qualifier and value; as in rc_cell_size. */
+#define KEYVALUE_OVERHEAD_BYTES	24
 
 #define MAX_NUMBER		(UINT64CONST(1) << 48)
 

@@ -149,11 +149,13 @@ send_row_as_plain_put(HtableModify *modify, HtableRow *row)
 }
 
 /* A timestamp that RETURNING has chosen lies within the transaction, and belongs to an UPDATE or an exact change. */
-static bool
-has_timestamp_of_user(const rc_netrow *net, const rc_net_cell *cell)
+bool
+htable_has_timestamp_of_user(const rc_netrow *net, const rc_net_cell *cell)
 {
-	return cell->timestamp >= 0 && ((!net->exact && net->nexists == 0) ||
-									cell->timestamp < htable_instant_floor(GetCurrentTransactionStartTimestamp()));
+	bool		is_within_transaction = cell->timestamp >= htable_instant_floor(GetCurrentTransactionStartTimestamp()) &&
+		cell->timestamp <= htable_instant_now() + RC_MAX_CLOCK_SKEW_MS;
+
+	return cell->timestamp >= 0 && ((!net->exact && net->nexists == 0) || !is_within_transaction);
 }
 
 /*
@@ -163,10 +165,8 @@ has_timestamp_of_user(const rc_netrow *net, const rc_net_cell *cell)
 static bool
 replaces_version(const HtableModify *modify, const rc_netrow *earlier, const rc_net_cell *first, bool has_own_time)
 {
-	bool		is_update = modify->operation == CMD_UPDATE;
-
-	return has_timestamp_of_user(earlier, first) ||
-		(has_own_time && first->value.data != NULL && (!is_update || first->timestamp >= 0));
+	return htable_has_timestamp_of_user(earlier, first) ||
+		(has_own_time && first->value.data != NULL && modify->operation != CMD_UPDATE);
 }
 
 void

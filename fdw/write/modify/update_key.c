@@ -65,6 +65,7 @@ read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 	whole.nfamilies = 0;
 	whole.row_ttl = 0;
 	whole.max_versions = 2;
+	htable_check_read_permissions(modify->apply->connection, &whole, true);
 	if (pending != NULL)
 		(void) htable_get_net_change_of_row(pending, key, before, &row.changes);
 	if (row.changes.nversions > 0 || modify->mapping->row_ttl > 0)
@@ -152,18 +153,19 @@ copy_unchanged_cells_to_new_row(const HtableMapping *mapping, const rc_row *old,
 	change->ncells = n;
 }
 
-/* A trigger may have set the TTL.  A NULL that the statement assigns means that the new row is to stay. */
+/* A trigger may have set the TTL.  A NULL says nothing, since it is what programs read and write back. */
 static void
 refuse_loss_of_ttl(const HtableModify *modify, const HtableRow *new)
 {
 	const HtableMapping *mapping = modify->mapping;
 
-	if (mapping->ttl != NULL && new->ttl == 0 && !bms_is_member(mapping->ttl->attnum, modify->change->set))
+	if (mapping->ttl != NULL && new->ttl == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("a new key for a row of foreign table \"%s\" would lose its TTL", mapping->relname),
 				 errdetail("The row is written again, and HBase does not return the TTL of a cell."),
-				 errhint("Also set column \"%s\", to NULL if the row is not to expire.", mapping->ttl->name)));
+				 errhint("Also set column \"%s\" to a TTL, and update only rows whose key changes. If the row is not "
+						 "to expire, use a foreign table without that column.", mapping->ttl->name)));
 }
 
 /* Does the past of a deleted row stay visible?  Where HBase hides the settings, delete_timestamp 'now' says so. */
@@ -179,6 +181,14 @@ family_keeps_past(HtableModify *modify, rc_bytes name)
 	return family == NULL || family->keep_deleted != RC_KEEP_DELETED_FALSE;
 }
 
+static bool
+family_keeps_one_version(HtableModify *modify, rc_bytes name)
+{
+	const HtableFamily *family = htable_modify_find_family(modify, name);
+
+	return family != NULL && family->max_versions == 1;
+}
+
 /* Would the older versions of this cell be lost, if the row `new` replaced its row? */
 static bool
 needs_older_versions(HtableModify *modify, const rc_netrow *new, const rc_cell *cell)
@@ -188,17 +198,24 @@ needs_older_versions(HtableModify *modify, const rc_netrow *new, const rc_cell *
 
 	/* NULL deletes the versions in any case. */
 	return !only_marks_row && rc_net_find_cell(new, cell->family, cell->qualifier) != NULL &&
-		!family_keeps_past(modify, cell->family);
+		!family_keeps_past(modify, cell->family) && !family_keeps_one_version(modify, cell->family);
 }
 
 static void
 refuse_loss_of_versions(HtableModify *modify, const RowWithAllFamilies *old, const rc_netrow *new)
 {
 	rc_netrow	changes = old->changes;
+	rc_net_cell *dated = palloc_array(rc_net_cell, changes.ncells);
 	rc_row		history = {old->alive.key};
 
-	/* An uncommitted value would look like a second version even in a family that keeps only one. */
+	/* As in the statement itself, an uncommitted value replaces the stored one, unless it has been given a date. */
+	changes.cells = dated;
 	changes.ncells = 0;
+	for (size_t i = 0; i < old->changes.ncells; i++)
+	{
+		if (htable_has_timestamp_of_user(&old->changes, &old->changes.cells[i]))
+			dated[changes.ncells++] = old->changes.cells[i];
+	}
 	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &changes, &old->stored,
 																	&all_families, 2, 0, PG_INT64_MAX, &history));
 	for (size_t i = 1; i < history.ncells; i++)
@@ -273,7 +290,6 @@ lock_canonical_form_of_key(HtableModify *modify, const TupleTableSlot *slot, rc_
 void
 htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, HtableEncoder *encoder)
 {
-	HtableConnection *connection = modify->apply->connection;
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 	HtableStoredRow stored = htable_rowstore_get(modify->change->store, place);
 	rc_bytes	key;
@@ -286,7 +302,6 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 
 	slot_getallattrs(slot);
 	change.key = key = htable_key_of_slot(modify->mapping, slot, htable_key_parts(modify->mapping, stored.key));
-	htable_check_read_permissions(connection, modify->mapping, true);
 	htable_rows_init(&rows);
 	htable_encode_changes(encoder, slot, &stored, &rows);
 	htable_rows_fix(&rows);
@@ -296,7 +311,10 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 		htable_change_raise_conflict(modify, stored.key);
 	htable_net_make(encoder, &rows.rows[0], old.alive.cells, (int) old.alive.ncells, &change.net);
 	if (rows.rows[0].has_own_time)
+	{
 		htable_update_check_visible(modify, &change.net, &old.alive, -1);
+		htable_refuse_second_version(modify, &(HtableRowChange) {stored.key,.net = change.net}, true);
+	}
 	copy_unchanged_cells_to_new_row(modify->mapping, &old.alive, rows.rows[0].ttl, &change.net);
 	refuse_loss_of_versions(modify, &old, &change.net);
 	check_sizes_of_copied_cells(modify->mapping, &change);

@@ -24,6 +24,7 @@ sub declare
 declare($_, 'a text, b text', "family '$_', row_marker '$_:_'") for qw(one many kept);
 declare("${_}_now", 'a text', "family '$_', delete_timestamp 'now'") for qw(many kept);
 declare('history', q{ts bigint OPTIONS (column ':timestamp'), a text}, q{family 'many', shape 'versions'});
+declare("${_}_dated", q{a text, ts bigint OPTIONS (column ':timestamp')}, "family '$_'") for qw(one many);
 declare('login', q{a text, b text, ttl interval OPTIONS (column ':ttl')}, q{family 'one'});
 
 # ---- versions ----
@@ -38,8 +39,16 @@ for (
 	[ 'older versions are not lost', '0A000', $two_versions, new_key('many') ],
 	[ '... nor those of an undeclared family', '0A000', insert('one'), $two_versions, new_key('one') ],
 	[ '... nor uncommitted ones', '0A000', "$two_versions; " . new_key('many') ],
-	[ '... unless NULL deletes them', '', $two_versions, new_key('many', 'a = NULL') ],
-	[ '... or the transaction has', '', $two_versions,
+	[ '... nor those below a dated UPDATE', '0A000', q{INSERT INTO many_dated VALUES (@, 'x', 1)},
+		update('many_dated', q{a = 'y', ts = 2}) . '; ' . new_key('many') ],
+	[ '... also in the same statement', '0A000',
+		q{INSERT INTO many_dated VALUES (@, 'x', 1); } . new_key('many_dated', q{a = 'y', ts = 2}) ],
+	[ '... unless the family keeps none', '', q{INSERT INTO one_dated VALUES (@, 'x', 1)},
+		update('one_dated', q{a = 'y', ts = 2}) . '; ' . new_key('one') ],
+	[ 'a returned timestamp is no date', '', insert('many'), update('many_dated', q{a = 'y'}) . ' RETURNING ts; '
+		. update('many_dated', q{a = 'z', ts = 4000000000000}) ],
+	[ 'NULL deletes the versions in any case', '', $two_versions, new_key('many', 'a = NULL') ],
+	[ '... and so may the transaction', '', $two_versions,
 		'DELETE FROM history WHERE k = @ AND ts = 1; ' . new_key('many') ],
 	[ 'those of the row marker do not count', '', insert('many'), update('many', q{b = 'y'}), new_key('many') ],
 	[ 'a family with one version has none', '', insert('one'), update('one', q{a = 'y'}),
@@ -61,7 +70,8 @@ for (
 $db->do(q{INSERT INTO login SELECT k, 'x', 'y', '1 h' FROM unnest('{stays,ends,triggered}'::text[]) k});
 $db->do(q{INSERT INTO many VALUES ('ends', 'other family')});
 is(state_of($db, q{UPDATE login SET k = 'new' WHERE k = 'stays'}), '0A000', 'a TTL is not lost');
-is(outcome($db, q{UPDATE login SET k = 'new stays', ttl = NULL WHERE k = 'stays'}), 1, '... unless it is set to NULL');
+is(state_of($db, q{UPDATE login SET k = 'new', ttl = ttl WHERE k = 'stays'}), '0A000', '... also if it is written back');
+is(outcome($db, q{UPDATE one SET k = 'new stays' WHERE k = 'stays'}), 1, '... but a table without it may move the row');
 is(outcome($db, q{UPDATE login SET k = 'new ends', ttl = '0.5 s' WHERE k = 'ends'}), 1, 'a new key takes a TTL');
 $db->do(q{CREATE FUNCTION set_ttl() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.ttl = '0.5 s'; RETURN NEW; END$$});
 $db->do('CREATE TRIGGER set_ttl BEFORE UPDATE ON login FOR EACH ROW EXECUTE FUNCTION set_ttl()');
