@@ -70,7 +70,7 @@ for (
 $db->do(q{INSERT INTO login SELECT k, 'x', 'y', '1 h' FROM unnest('{stays,ends,triggered}'::text[]) k});
 $db->do(q{INSERT INTO many VALUES ('ends', 'other family')});
 is(state_of($db, q{UPDATE login SET k = 'new' WHERE k = 'stays'}), '0A000', 'a TTL is not lost');
-is(state_of($db, q{UPDATE login SET k = 'new', ttl = ttl WHERE k = 'stays'}), '0A000', '... also if it is written back');
+is(state_of($db, q{UPDATE login SET k = 'new', ttl = ttl WHERE k = 'stays'}), '0A000', '... nor if written back');
 is(outcome($db, q{UPDATE one SET k = 'new stays' WHERE k = 'stays'}), 1, '... but a table without it may move the row');
 is(outcome($db, q{UPDATE login SET k = 'new ends', ttl = '0.5 s' WHERE k = 'ends'}), 1, 'a new key takes a TTL');
 $db->do(q{CREATE FUNCTION set_ttl() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.ttl = '0.5 s'; RETURN NEW; END$$});
