@@ -109,8 +109,11 @@ subtest 'the role' => sub {
 	is($next_role->(), '1 postgres', 'a superuser renews the backup if the role cannot connect');
 	$pg->run(sprintf($repair, 'alicia'), @call);
 	is($next_role->(), '1 alicia', '... until the role calls again');
-	$pg->run("DELETE FROM htable_backup.base WHERE kind = 'end' AND backup = (SELECT backup $last_start)");
-	is($next_role->(), '1 postgres', '... and also if its renewal has not finished');
+	my $interrupt = "DELETE FROM htable_backup.base WHERE kind = 'end' AND backup = (SELECT backup $last_start)";
+	$pg->run($interrupt, sprintf $break, 'postgres');
+	is($next_role->(), '1 alicia', 'the role repeats an unfinished renewal if the superuser cannot connect');
+	$pg->run($interrupt, sprintf $repair, 'postgres');
+	is($next_role->(), '1 postgres', '... and otherwise the superuser does');
 
 	$pg->run(@call);
 	$pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase',
