@@ -25,7 +25,7 @@ typedef struct rc_net_cell
 	rc_bytes	qualifier;
 	rc_bytes	value;			/* data is NULL if the cell is deleted */
 	int64_t		timestamp;		/* explicit timestamp, or -1 for the time of the write */
-	int64_t		shown;			/* timestamp that readers see until the write, or RC_TIMESTAMP_MAYBE_NOT_NEWEST */
+	int64_t		shown;			/* timestamp that readers see until the write, or one of the values below */
 	int64_t		ttl;			/* the cell's TTL in ms; 0 for none */
 } rc_net_cell;
 
@@ -34,6 +34,9 @@ typedef struct rc_net_cell
  * which may not become the newest version.
  */
 #define RC_TIMESTAMP_MAYBE_NOT_NEWEST	(-1)
+
+/* Value of rc_net_cell.shown for an explicit timestamp that only stands for the time of the write. */
+#define RC_TIMESTAMP_CHOSEN_EARLY		(-2)
 
 typedef struct rc_net_families
 {

@@ -33,9 +33,10 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *exi
 	for (int i = 0; i < row->ncells + row->nnulls; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
+		int64		shown = row->timestamp >= 0 && !row->has_own_time ? RC_TIMESTAMP_CHOSEN_EARLY : now;
 
 		if (i < row->ncells)
-			cells[n++] = (rc_net_cell) {cell->family, cell->qualifier, cell->value, row->timestamp, now, row->ttl};
+			cells[n++] = (rc_net_cell) {cell->family, cell->qualifier, cell->value, row->timestamp, shown, row->ttl};
 		else
 			cells[n++] = (rc_net_cell) {cell->family, cell->qualifier, {NULL, 0}, removed_at, now, 0};
 	}
@@ -94,6 +95,8 @@ htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker)
 			rc_net_cell *cell = bsearch(&look, cells, change->ncells, sizeof(rc_net_cell),
 										htable_column_order);
 
+			if (cell->timestamp < 0)
+				cell->shown = RC_TIMESTAMP_CHOSEN_EARLY;
 			cell->timestamp = (int64) put->timestamp;
 			newest = Max(newest, cell->timestamp);
 		}

@@ -148,24 +148,14 @@ send_row_as_plain_put(HtableModify *modify, HtableRow *row)
 	modify->added++;
 }
 
-/* A timestamp that RETURNING has chosen lies within the transaction, and belongs to an UPDATE or an exact change. */
-bool
-htable_has_timestamp_of_user(const rc_netrow *net, const rc_net_cell *cell)
-{
-	bool		is_within_transaction = cell->timestamp >= htable_instant_floor(GetCurrentTransactionStartTimestamp()) &&
-		cell->timestamp <= htable_instant_now() + RC_MAX_CLOCK_SKEW_MS;
-
-	return cell->timestamp >= 0 && ((!net->exact && net->nexists == 0) || !is_within_transaction);
-}
-
 /*
  * Would COMMIT lose the version `first` to a later write with another timestamp?  A dated UPDATE may replace an undated
  * value, as any UPDATE does, whereas upserts may load history in any order.
  */
 static bool
-replaces_version(const HtableModify *modify, const rc_netrow *earlier, const rc_net_cell *first, bool has_own_time)
+replaces_version(const HtableModify *modify, const rc_net_cell *first, bool has_own_time)
 {
-	return htable_has_timestamp_of_user(earlier, first) ||
+	return htable_has_timestamp_of_user(first) ||
 		(has_own_time && first->value.data != NULL && modify->operation != CMD_UPDATE);
 }
 
@@ -184,7 +174,7 @@ htable_refuse_second_version(HtableModify *modify, const HtableRowChange *change
 
 		if (first == NULL || first->timestamp == cell->timestamp ||
 			htable_cell_is_marker(modify->mapping, &(rc_cell) {.family = cell->family,.qualifier = cell->qualifier}) ||
-			!replaces_version(modify, &earlier, first, has_own_time))
+			!replaces_version(modify, first, has_own_time))
 			continue;
 		/* A family that keeps only one version would discard the others anyway. */
 		family = htable_modify_find_family(modify, cell->family);

@@ -189,6 +189,18 @@ family_keeps_one_version(HtableModify *modify, rc_bytes name)
 	return family != NULL && family->max_versions == 1;
 }
 
+/* Does a cell of `history` lie below another one, or below a version that the statement gives a date? */
+static bool
+is_older_version(const rc_row *history, const rc_cell *cell, const rc_netrow *new)
+{
+	const rc_net_cell *written = rc_net_find_cell(new, cell->family, cell->qualifier);
+
+	if (written != NULL && htable_has_timestamp_of_user(written) && written->timestamp != (int64) cell->timestamp)
+		return true;
+	return cell > history->cells &&
+		htable_name_compare(cell[-1].family, cell[-1].qualifier, cell->family, cell->qualifier) == 0;
+}
+
 /* Would the older versions of this cell be lost, if the row `new` replaced its row? */
 static bool
 needs_older_versions(HtableModify *modify, const rc_netrow *new, const rc_cell *cell)
@@ -213,23 +225,21 @@ refuse_loss_of_versions(HtableModify *modify, const RowWithAllFamilies *old, con
 	changes.ncells = 0;
 	for (size_t i = 0; i < old->changes.ncells; i++)
 	{
-		if (htable_has_timestamp_of_user(&old->changes, &old->changes.cells[i]))
+		if (htable_has_timestamp_of_user(&old->changes.cells[i]))
 			dated[changes.ncells++] = old->changes.cells[i];
 	}
 	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &changes, &old->stored,
 																	&all_families, 2, 0, PG_INT64_MAX, &history));
-	for (size_t i = 1; i < history.ncells; i++)
+	for (size_t i = 0; i < history.ncells; i++)
 	{
 		const rc_cell *cell = &history.cells[i];
-		const rc_cell *before = cell - 1;
 
-		if (htable_name_compare(before->family, before->qualifier, cell->family, cell->qualifier) == 0 &&
-			needs_older_versions(modify, new, cell))
+		if (is_older_version(&history, cell, new) && needs_older_versions(modify, new, cell))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("a new key for a row of foreign table \"%s\" would lose its older versions",
 							modify->mapping->relname),
-					 errdetail("Key %s has several versions of a cell in column family \"%s\".",
+					 errdetail("Key %s would need several versions of a cell in column family \"%s\".",
 							   htable_key_show(modify->mapping, history.key),
 							   htable_show_bytes((const char *) cell->family.data, cell->family.len)),
 					 errhint("Insert the new row, or its versions through a foreign table with shape 'versions', "

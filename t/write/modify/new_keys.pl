@@ -31,6 +31,7 @@ declare('login', q{a text, b text, ttl interval OPTIONS (column ':ttl')}, q{fami
 
 # Each case has its transactions, of which the last ends with the new key.  "@" stands for the old one.
 my $number = 0;
+my $now = 'ceil(extract(epoch FROM clock_timestamp()) * 1000)';
 my $two_versions = q{INSERT INTO history VALUES (@, 1, 'x'), (@, 2, 'y')};
 sub insert { return "INSERT INTO $_[0] VALUES (@, 'x')" }
 sub update { return "UPDATE $_[0] SET $_[1] WHERE k = @" }
@@ -41,8 +42,14 @@ for (
 	[ '... nor uncommitted ones', '0A000', "$two_versions; " . new_key('many') ],
 	[ '... nor those below a dated UPDATE', '0A000', q{INSERT INTO many_dated VALUES (@, 'x', 1)},
 		update('many_dated', q{a = 'y', ts = 2}) . '; ' . new_key('many') ],
-	[ '... also in the same statement', '0A000',
+	[ '... also in the same transaction', '0A000',
 		q{INSERT INTO many_dated VALUES (@, 'x', 1); } . new_key('many_dated', q{a = 'y', ts = 2}) ],
+	[ '... or in the one that changes the key', '0A000', q{INSERT INTO many_dated VALUES (@, 'x', 1)},
+		new_key('many_dated', q{a = 'y', ts = 2}) ],
+	[ '... or if the date is the present', '0A000', q{INSERT INTO many_dated VALUES (@, 'x', 1)},
+		update('many_dated', "a = 'y', ts = $now") . '; ' . new_key('many') ],
+	[ '... as with a second UPDATE', '0A000', q{INSERT INTO many_dated VALUES (@, 'x', 1)},
+		update('many_dated', "a = 'y', ts = $now") . '; ' . update('many_dated', "a = 'z', ts = $now + 1") ],
 	[ '... unless the family keeps none', '', q{INSERT INTO one_dated VALUES (@, 'x', 1)},
 		update('one_dated', q{a = 'y', ts = 2}) . '; ' . new_key('one') ],
 	[ 'a returned timestamp is no date', '', insert('many'), update('many_dated', q{a = 'y'}) . ' RETURNING ts; '
