@@ -154,7 +154,8 @@ why_row_is_needed(const HtableModify *modify, const ModifyTableState *state, Lis
 						"Column \"%s\" is not a cell of its own." :
 						"Column \"%s\" is inserted or returned, but not in SET.", column->name);
 	if (replaces_whole_row && modify->mapping->ttl != NULL && !bms_is_member(modify->mapping->ttl->attnum, set))
-		return psprintf("The cell would lose its TTL, since SET lacks column \"%s\".", modify->mapping->ttl->name);
+		return psprintf("The cell would lose its TTL. Insert column \"%s\", and set it to its EXCLUDED value.",
+						modify->mapping->ttl->name);
 	if (!update_stays_in_partition(modify, set, increments))
 		return "SET changes a part of the partition key.";
 	/* Whether a row may be upserted depends on whether a data-modifying WITH has deleted or updated it. */

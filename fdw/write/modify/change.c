@@ -84,7 +84,7 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 	change->locks_cells = modify->mode == HTABLE_WRITE_TRANSACTION && htable_has_unique_cells(modify->mapping) &&
 		modify->mapping->timestamp == NULL;
 	if (change->locks_cells)
-		change->began_at = htable_note_deletion_of_cells();
+		change->began_at = htable_write_position();
 	if (modify->postpones && below != NULL)
 		htable_postpone_begin(modify);
 }
@@ -272,7 +272,7 @@ lock_cell(HtableModify *modify, const ItemPointerData *place)
 
 	MemoryContextSwitchTo(caller);
 	htable_rowlock_acquire_cell(row, cell);
-	return !htable_cell_was_deleted_since(htable_route_lock_id(modify, (rc_bytes) {0}), row, cell,
+	return htable_claim_cell_for_deletion(htable_route_lock_id(modify, (rc_bytes) {0}), row, cell,
 										  modify->change->began_at);
 }
 

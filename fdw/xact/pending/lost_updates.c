@@ -17,9 +17,13 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 
+/* Deleted cells that are noted one by one, in 5 MB.  Any further column counts as deleted by the first such DELETE. */
+#define MAX_NOTED_DELETIONS		100000
+
+/* When the transaction began to read a table, or a cell that it deletes. */
 typedef struct FirstRead
 {
-	HtableRowId table;			/* The ID of the empty key for all clusters, which needs no connection. */
+	HtableRowId id;				/* For a table, that of the empty key for all clusters, which needs no connection. */
 	HtableWritePosition position;
 } FirstRead;
 
@@ -29,15 +33,15 @@ typedef struct KnownWrite
 	uint64		number;			/* Its last place in the sequence of all writes. */
 } KnownWrite;
 
-/* Both tables are in TopTransactionContext, and NULL until they are needed. */
+/* The tables are in TopTransactionContext, and NULL until they are needed. */
 static struct
 {
 	HTAB	   *first_reads;
 	HTAB	   *writes;			/* A copy of the shared ring, which would have to be searched for each row. */
 	uint64		first_write;	/* The copy has the writes from this one on, and before the next. */
 	uint64		next_write;
-	bool		deletes_cells;
-	HtableWritePosition first_deletion; /* With deletes_cells, the position before the first such statement. */
+	HTAB	   *deletions;		/* A FirstRead for each cell that a DELETE in shape "cells" has removed. */
+	HtableWritePosition first_deletion;
 }			known;
 
 /* ---- first reads ---- */
@@ -50,43 +54,52 @@ make_table_by_id(const char *name, Size entry_size)
 	return hash_create(name, 16, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 }
 
-static FirstRead *
-search_first_read(const char *table_name, HASHACTION action, bool *found)
+static void
+note_first_read(HTAB *reads, HtableRowId id, HtableWritePosition position)
 {
-	HtableRowId table = htable_rowlock_id(NULL, table_name, (rc_bytes) {0});
+	bool		found;
+	FirstRead  *first = hash_search(reads, &id, HASH_ENTER, &found);
 
-	return hash_search(known.first_reads, &table, action, found);
+	if (!found)
+		first->position = position;
+}
+
+static const FirstRead *
+find_first_read(HTAB *reads, HtableRowId id)
+{
+	return hash_search(reads, &id, HASH_FIND, NULL);
 }
 
 void
 htable_note_read_without_snapshot(const char *table_name)
 {
-	HtableWritePosition position = htable_write_position();
-	FirstRead  *first;
-	bool		found;
-
 	if (known.first_reads == NULL)
 		known.first_reads = make_table_by_id("htable_fdw first reads", sizeof(FirstRead));
-	first = search_first_read(table_name, HASH_ENTER, &found);
-	if (!found)
-		first->position = position;
+	note_first_read(known.first_reads, htable_rowlock_id(NULL, table_name, (rc_bytes) {0}), htable_write_position());
 }
 
-HtableWritePosition
-htable_note_deletion_of_cells(void)
+static bool
+has_too_many_deletions(void)
 {
-	HtableWritePosition position = htable_write_position();
+	return hash_get_num_entries(known.deletions) >= MAX_NOTED_DELETIONS;
+}
 
-	if (!known.deletes_cells)
-		known.first_deletion = position;
-	known.deletes_cells = true;
-	return position;
+static void
+note_deletion(HtableRowId cell, HtableWritePosition since)
+{
+	if (known.deletions == NULL)
+	{
+		known.deletions = make_table_by_id("htable_fdw deleted cells", sizeof(FirstRead));
+		known.first_deletion = since;
+	}
+	if (!has_too_many_deletions())
+		note_first_read(known.deletions, cell, since);
 }
 
 bool
 htable_may_lose_updates(void)
 {
-	return known.first_reads != NULL || known.deletes_cells;
+	return known.first_reads != NULL;
 }
 
 void
@@ -133,8 +146,9 @@ count_writes_up_to(HtableRowId id)
 	return write != NULL ? write->number + 1 : 0;
 }
 
-bool
-htable_cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell, HtableWritePosition since)
+/* Is a deletion known to be the last write of a cell since then? */
+static bool
+cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell, HtableWritePosition since)
 {
 	if (!htable_row_may_be_written(table, row, since.clock) || !copy_new_writes(since.nwrites))
 		return false;
@@ -142,16 +156,31 @@ htable_cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId ce
 }
 
 bool
+htable_claim_cell_for_deletion(HtableRowId table, HtableRowId row, HtableRowId cell, HtableWritePosition since)
+{
+	if (cell_was_deleted_since(table, row, cell, since))
+		return false;
+	note_deletion(cell, since);
+	return true;
+}
+
+bool
 htable_change_repeats_deletion(HtableConnection *connection, const char *table_name, rc_bytes key, const rc_netrow *net)
 {
-	HtableRowId table = htable_rowlock_id(connection, table_name, (rc_bytes) {0});
-	HtableRowId row = htable_rowlock_id(connection, table_name, key);
+	HtableRowId table;
+	HtableRowId row;
 
-	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells && known.deletes_cells; cell++)
+	if (known.deletions == NULL)
+		return false;
+	table = htable_rowlock_id(connection, table_name, (rc_bytes) {0});
+	row = htable_rowlock_id(connection, table_name, key);
+	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells; cell++)
 	{
-		if (cell->value.data == NULL &&
-			htable_cell_was_deleted_since(table, row, htable_id_of_cell(row, cell->family, cell->qualifier),
-										  known.first_deletion))
+		HtableRowId id = htable_id_of_cell(row, cell->family, cell->qualifier);
+		const FirstRead *first = find_first_read(known.deletions, id);
+		bool		is_claimed = cell->value.data == NULL && (first != NULL || has_too_many_deletions());
+
+		if (is_claimed && cell_was_deleted_since(table, row, id, first != NULL ? first->position : known.first_deletion))
 			return true;
 	}
 	return false;
@@ -231,7 +260,7 @@ void
 htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key)
 {
 	const char *table_name = htable_pending_table_name(pending);
-	const FirstRead *first = known.first_reads != NULL ? search_first_read(table_name, HASH_FIND, NULL) : NULL;
+	const FirstRead *first = find_first_read(known.first_reads, htable_rowlock_id(NULL, table_name, (rc_bytes) {0}));
 	HtableRowId table;
 	ChangedRow	row;
 	bool		has_all_writes;

@@ -449,10 +449,7 @@ extern rc_bytes htable_step_back_in_changed_keys(HtablePending *pending, rc_byte
 /* Called before a query in REPEATABLE READ reads an HBase table without a snapshot. */
 extern void htable_note_read_without_snapshot(const char *table_name);
 
-/* Called before a DELETE reads cells.  Returns the position for htable_cell_was_deleted_since. */
-extern HtableWritePosition htable_note_deletion_of_cells(void);
-
-/* Has the transaction made one of these calls?  Otherwise the tests below find nothing. */
+/* Has the transaction made that call?  Only then may it call htable_refuse_lost_update. */
 extern bool htable_may_lose_updates(void);
 
 /*
@@ -461,11 +458,14 @@ extern bool htable_may_lose_updates(void);
  */
 extern void htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key);
 
-/* Is a deletion known to be the last write of a cell since then?  The IDs are those of its table, row and itself. */
-extern bool htable_cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell,
-										  HtableWritePosition since);
+/*
+ * Notes that a DELETE which began at `since` removes a cell.  Returns false if another transaction has done so since
+ * then.  The IDs are those of the cell's table, of its row, and its own.
+ */
+extern bool htable_claim_cell_for_deletion(HtableRowId table, HtableRowId row, HtableRowId cell,
+										   HtableWritePosition since);
 
-/* Has another transaction deleted a column that this change deletes, since the first DELETE of cells began? */
+/* Has another transaction deleted a cell that this change has claimed, and still deletes? */
 extern bool htable_change_repeats_deletion(HtableConnection *connection, const char *table_name, rc_bytes key,
 										   const rc_netrow *net);
 

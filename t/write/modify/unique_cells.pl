@@ -193,6 +193,30 @@ for my $race ([ $delete, 'old' ], [ $renew, 'old' ], [ sprintf($claim, 'new') . 
 }
 
 new_row('old');
+run('INSERT INTO unread VALUES (@, 1)');
+$db->do(sql($_)) for 'BEGIN', $delete;
+is(run("$count; $delete", $other) . run($count) . ', ' . state_of($db, 'COMMIT'), '11, 40001',
+	'... also if the first DELETE locks the row later');
+
+new_row('old');
+$db->do(sql($_)) for 'BEGIN', q{INSERT INTO c VALUES (@, 'a', '1'), (@, 'b', '2')},
+	q{DELETE FROM c WHERE k = @ AND q = 'a'};
+run($_, $other) for $delete, q{INSERT INTO whole VALUES (@, 'again')};
+is(run($delete) . state_of($db, 'COMMIT') . ', ' . stored(), '1, b,2', 'an earlier deletion is no conflict');
+
+new_row('old');
+run(q{INSERT INTO c VALUES (@, 'a', '1'), (@, 'b', '2')});
+$db->do(sql($_)) for 'BEGIN', q{DELETE FROM c WHERE k = @ AND q = 'a'};
+run($delete, $other);
+is(run('UPDATE whole SET q = NULL WHERE k = @') . state_of($db, 'COMMIT') . ', ' . stored(), '1, b,2',
+	'... nor is a NULL in shape row');
+
+new_row();
+$t->htool(put($hbase, $row, 'm', 'q', 'ahead', (time + 60) * 1000));
+is(run(q{DELETE FROM whole WHERE k = @; INSERT INTO whole VALUES (@, 'new'); INSERT INTO c VALUES (@, 'q', 'second')}),
+	'SQLSTATE 23505', 'an uncommitted cell is a duplicate, also over one from the future');
+
+new_row('old');
 $db->do(sql($_)) for 'BEGIN', $renew;
 run(q{UPDATE whole SET q = q || '!' WHERE k = @}, $other);
 is(state_of($db, 'COMMIT') . ', ' . stored(), '40001, q,old!', 'a later write does not hide an upsert silently');
