@@ -14,7 +14,6 @@
 
 #include "access/detoast.h"
 #include "catalog/pg_type.h"
-#include "common/int.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 
@@ -33,15 +32,13 @@ struct HtableEncoder
 	bool	   *clears;			/* by column: it is to be NULL where it is */
 	bool	   *nulls;			/* ... and whether it is, in the row under way */
 	Bitmapset  *shared;			/* Places in `cells` of columns that show one cell.  They must agree, so none keeps its bytes. */
-	List	   *unix_times;		/* HtableColumn *: columns whose reads test the unit of a time */
+	HtableTimeColumns times;
 	List	   *strings;		/* HtableColumn *: columns whose cells are at least as long as their values */
 	List	   *packed;			/* HtablePackedCell *: cells that are several columns */
 	HtableColumn **maps;
 	bool	   *clears_map;
 	bool		overwrites;		/* The row may exist, and keeps the cells of the other columns. */
 	int			nmaps;
-	bool		writes_timestamp;
-	bool		writes_ttl;
 	bool		adds_marker;	/* no column shows it */
 	rc_bytes	marker_value;
 	bool		erases_dropped;	/* The values of dropped columns are removed. */
@@ -268,7 +265,7 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 		if (column == NULL || (attnos != NULL && !bms_is_member(i + 1, attnos)))
 			continue;
 		if (column->codec != NULL && htable_codec_finer_unit(column->codec) != NULL)
-			encoder->unix_times = lappend(encoder->unix_times, column);
+			encoder->times.unix_times = lappend(encoder->times.unix_times, column);
 		if (is_string_in_cell(column))
 			encoder->strings = lappend(encoder->strings, column);
 		if (column->kind == HTABLE_COLUMN_CELL && column->element > 0)
@@ -284,9 +281,9 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 			encoder->maps[encoder->nmaps++] = column;
 		}
 		else if (column->kind == HTABLE_COLUMN_TIMESTAMP)
-			encoder->writes_timestamp = true;
+			encoder->times.writes_timestamp = true;
 		else if (column->kind == HTABLE_COLUMN_TTL)
-			encoder->writes_ttl = true;
+			encoder->times.writes_ttl = true;
 	}
 	if (encoder->nmaps > MAX_MAPS)
 		ereport(ERROR,
@@ -575,18 +572,12 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 
 /* ---- shape cells ---- */
 
-static bool
-is_given(const HtableColumn *column, const TupleTableSlot *slot)
-{
-	return column != NULL && !slot->tts_isnull[column->attnum - 1];
-}
-
 static void
 check_type(const HtableColumn *column, TupleTableSlot *slot)
 {
 	char	   *word;
 
-	if (!is_given(column, slot))
+	if (!htable_is_given(column, slot))
 		return;
 	word = TextDatumGetCString(slot->tts_values[column->attnum - 1]);
 	if (strcmp(word, "Put") != 0)
@@ -602,7 +593,7 @@ encode_name(const HtableColumn *column, TupleTableSlot *slot, HtableRows *rows, 
 {
 	int			begin = rows->bytes.len;
 
-	if (!is_given(column, slot))
+	if (!htable_is_given(column, slot))
 		return false;
 	column->codec->encode(column->codec, slot->tts_values[column->attnum - 1], &rows->bytes);
 	*name = offset_view(rows, begin);
@@ -624,7 +615,7 @@ encode_value(const HtableMapping *mapping, TupleTableSlot *slot, HtableRows *row
 
 		if (column != NULL && column->kind == HTABLE_COLUMN_VALUE && column->codec->declares_null)
 			nullable = column;
-		if (column == NULL || column->kind != HTABLE_COLUMN_VALUE || !is_given(column, slot))
+		if (column == NULL || column->kind != HTABLE_COLUMN_VALUE || !htable_is_given(column, slot))
 			continue;
 		column->codec->encode(column->codec, slot->tts_values[i], &rows->bytes);
 		bytes = offset_view(rows, begin);
@@ -697,114 +688,6 @@ encode_one_cell(const HtableEncoder *encoder, TupleTableSlot *slot, HtableRows *
 
 /* ---- rows ---- */
 
-static void
-take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
-{
-	Datum		value = slot->tts_values[column->attnum - 1];
-	int64		ms;
-	int64		end;
-
-	if (slot->tts_isnull[column->attnum - 1])
-		return;
-	if (column->typid == INT8OID)
-		ms = DatumGetInt64(value);
-	else
-	{
-		Interval   *interval = DatumGetIntervalP(value);
-
-		if (interval->month != 0)
-			ereport(ERROR,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("months and years of column \"%s\" have no fixed length", column->name),
-					 errhint("Write the interval in days or smaller units.")));
-		/* In milliseconds both terms are below 2^58. */
-		ms = interval->day * MS_PER_DAY + interval->time / 1000;
-	}
-	if (ms <= 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("column \"%s\" must be at least one millisecond", column->name)));
-
-	/*
-	 * HBase adds the TTL to the cell's time, and takes the cell as expired if the sum overflows
-	 * (ScanQueryMatcher.isCellTTLExpired).  A cell that outlives all times needs no TTL.
-	 */
-	if (!pg_add_s64_overflow(row->timestamp >= 0 ? row->timestamp : HTABLE_FIRST_INFINITE_MS, ms, &end))
-		row->ttl = ms;
-}
-
-/* A moment in ms since 1970.  Errors: 22008 for what HBase's timestamps cannot be. */
-static int64
-timestamp_of(const HtableColumn *column, Datum value)
-{
-	TimestampTz moment = column->typid == INT8OID ? 0 : DatumGetTimestampTz(value);
-	int64		ms = column->typid == INT8OID ? DatumGetInt64(value) : htable_instant_floor(moment);
-
-	if (column->typid != INT8OID && TIMESTAMP_NOT_FINITE(moment))
-		ereport(ERROR,
-				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
-				 errmsg("cells cannot have an infinite timestamp, as in column \"%s\"", column->name)));
-	if (column->typid != INT8OID && moment % 1000 != 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
-				 errmsg("HBase keeps timestamps in milliseconds, column \"%s\" has more digits", column->name),
-				 errhint("Round the value, or declare the column with a precision of 3.")));
-	if (ms < 0 || ms == RC_TIMESTAMP_LATEST)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
-				 errmsg("timestamp of column \"%s\" is out of range for HBase", column->name)));
-	return ms;
-}
-
-/* A read would take the time for one of our century in a finer unit, and fail. */
-static void
-raise_unreadable_time(const HtableColumn *column)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
-			 errmsg("time is out of range for column \"%s\"", column->name),
-			 errdetail("It lies after the year 9999, and would be read as a time in a finer unit.")));
-}
-
-static void
-take_moments(const HtableEncoder *encoder, TupleTableSlot *slot, HtableRow *row)
-{
-	const HtableMapping *mapping = encoder->mapping;
-	ListCell   *lc;
-
-	foreach(lc, encoder->unix_times)
-	{
-		const HtableColumn *column = lfirst(lc);
-
-		if (is_given(column, slot) &&
-			htable_value_suggests_finer_unit(column->codec, slot->tts_values[column->attnum - 1]))
-			raise_unreadable_time(column);
-	}
-	row->has_own_time = encoder->writes_timestamp && is_given(mapping->timestamp, slot);
-	if (row->has_own_time)
-		row->timestamp = timestamp_of(mapping->timestamp,
-									  slot->tts_values[mapping->timestamp->attnum - 1]);
-	if (row->has_own_time && mapping->timestamp->typid != INT8OID && htable_instant_is_plausible(row->timestamp / 1000))
-		raise_unreadable_time(mapping->timestamp);
-	if (encoder->writes_ttl)
-		take_ttl(mapping->ttl, slot, row);
-}
-
-/* What was read goes back, as a dump does; a row cannot be written into another time. */
-static void
-check_as_of(const HtableMapping *mapping, TupleTableSlot *slot)
-{
-	if (is_given(mapping->as_of, slot) &&
-		!htable_asof_is_read(mapping, slot->tts_values[mapping->as_of->attnum - 1]))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("column \"%s\" of foreign table \"%s\" cannot be written",
-						mapping->as_of->name, mapping->relname),
-				 errdetail("An \":as_of\" column is a parameter of scans."),
-				 errhint("Omit the column, or set it to \"%s\".",
-						 mapping->as_of->typid == INT8OID ? "9223372036854775807" : "infinity")));
-}
-
 static rc_bytes
 resolved_key(const HtableRows *rows, const HtableRow *row)
 {
@@ -821,7 +704,8 @@ check_string_sizes(const HtableEncoder *encoder, const TupleTableSlot *slot, rc_
 	foreach(lc, encoder->strings)
 	{
 		const HtableColumn *column = lfirst(lc);
-		Size		size = is_given(column, slot) ? toast_raw_datum_size(slot->tts_values[column->attnum - 1]) : 0;
+		Datum		value = slot->tts_values[column->attnum - 1];
+		Size		size = htable_is_given(column, slot) ? toast_raw_datum_size(value) : 0;
 
 		if (unlikely(size > VARHDRSZ + RC_MAX_CELL_SIZE))
 			ereport(ERROR,
@@ -864,8 +748,7 @@ htable_encode_row(HtableEncoder *encoder, TupleTableSlot *slot, HtableRows *rows
 	slot_getallattrs(slot);
 	htable_encode_key(encoder->mapping, slot->tts_values, slot->tts_isnull, NULL, &rows->bytes);
 	row->key = offset_view(rows, begin);
-	take_moments(encoder, slot, row);
-	check_as_of(encoder->mapping, slot);
+	htable_encode_times(encoder->mapping, &encoder->times, slot, row);
 	check_string_sizes(encoder, slot, resolved_key(rows, row));
 	if (encoder->mapping->options->shape == HTABLE_SHAPE_CELLS)
 		encode_one_cell(encoder, slot, rows, row);
@@ -882,8 +765,7 @@ htable_encode_changes(HtableEncoder *encoder, TupleTableSlot *slot, const Htable
 	HtableRow  *row = add_row(rows);
 
 	row->key = append_bytes(rows, stored->key);
-	take_moments(encoder, slot, row);
-	check_as_of(encoder->mapping, slot);
+	htable_encode_times(encoder->mapping, &encoder->times, slot, row);
 	check_string_sizes(encoder, slot, stored->key);
 	encode_columns(encoder, slot, stored, rows, row);
 	check_cell_sizes(encoder->mapping, rows, row);
