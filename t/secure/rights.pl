@@ -70,15 +70,15 @@ is(as('alice', 'BEGIN', q{INSERT INTO person VALUES ('k1', 'Ana')}, q{UPDATE per
 	'42501', 'a new key would leave an undeclared family behind');
 
 my $granted = $t->table('granted');
-$t->htool("create\t$granted\ta;b", "grant\talice\t$granted\t-\t-\tC", "grant\tdora\t$granted\t-\t-\tW",
-	(map { "grant\talice\t$granted\t$_\t-\tRW" } qw(a b)), put($granted, 'k', 'a', 'q', 'v'));
+$t->htool("create\t$granted\ta;b", "grant\talice\t$granted\t-\t-\tRW", "grant\tdora\t$granted\t-\t-\tW",
+	put($granted, 'k', 'a', 'q', 'v'));
 $db->do($_) for "CREATE FOREIGN TABLE granted (k text OPTIONS (column ':key'), q text)"
 		. " SERVER hbase OPTIONS (table_name '$granted', family 'a')",
 	"CREATE FOREIGN TABLE cells (k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'),"
 		. " v text OPTIONS (column ':value'))"
 		. " SERVER hbase OPTIONS (table_name '$granted', family 'a', shape 'cells', write_mode 'through')",
 	"GRANT ALL ON granted, cells TO $roles";
-is(as('alice', q{UPDATE granted SET k = 'new'}), '', '... but grants on each family suffice');
+is(as('alice', q{UPDATE granted SET k = 'new'}), '', '... unless the whole table may be read');
 is(as('dora', q{INSERT INTO cells VALUES ('new', 'q', 'w') ON CONFLICT (k, q) DO UPDATE SET v = EXCLUDED.v})
 		. rows('TABLE granted'), 'new,w', 'who may only write replaces a cell');
 

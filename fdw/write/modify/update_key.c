@@ -217,16 +217,18 @@ static void
 refuse_loss_of_versions(HtableModify *modify, const RowWithAllFamilies *old, const rc_netrow *new)
 {
 	rc_netrow	changes = old->changes;
-	rc_net_cell *dated = palloc_array(rc_net_cell, changes.ncells);
+	rc_net_cell *kept = palloc_array(rc_net_cell, changes.ncells);
 	rc_row		history = {old->alive.key};
 
 	/* As in the statement itself, an uncommitted value replaces the stored one, unless it has been given a date. */
-	changes.cells = dated;
+	changes.cells = kept;
 	changes.ncells = 0;
 	for (size_t i = 0; i < old->changes.ncells; i++)
 	{
-		if (htable_has_timestamp_of_user(&old->changes.cells[i]))
-			dated[changes.ncells++] = old->changes.cells[i];
+		const rc_net_cell *cell = &old->changes.cells[i];
+
+		if (cell->value.data == NULL || htable_has_timestamp_of_user(cell))
+			kept[changes.ncells++] = *cell;
 	}
 	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &changes, &old->stored,
 																	&all_families, 2, 0, PG_INT64_MAX, &history));

@@ -14,18 +14,28 @@
  */
 #include "pending.h"
 
+#include "access/xact.h"
+#include "miscadmin.h"
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 
-/* Deleted cells that are noted one by one, in 5 MB.  Any further column counts as deleted by the first such DELETE. */
+/* Deleted cells that are noted one by one, in 7 MB.  Any further column counts as deleted by the first such DELETE. */
 #define MAX_NOTED_DELETIONS		100000
 
-/* When the transaction began to read a table, or a cell that it deletes. */
 typedef struct FirstRead
 {
-	HtableRowId id;				/* For a table, that of the empty key for all clusters, which needs no connection. */
+	HtableRowId table;			/* The ID of the empty key for all clusters, which needs no connection. */
 	HtableWritePosition position;
 } FirstRead;
+
+/* A cell that a DELETE in shape "cells" has removed. */
+typedef struct Deletion
+{
+	HtableRowId cell;
+	HtableWritePosition since;	/* When the statement began. */
+	SubTransactionId subtransaction;
+	struct Deletion *previous;
+} Deletion;
 
 typedef struct KnownWrite
 {
@@ -40,8 +50,9 @@ static struct
 	HTAB	   *writes;			/* A copy of the shared ring, which would have to be searched for each row. */
 	uint64		first_write;	/* The copy has the writes from this one on, and before the next. */
 	uint64		next_write;
-	HTAB	   *deletions;		/* A FirstRead for each cell that a DELETE in shape "cells" has removed. */
-	HtableWritePosition first_deletion;
+	HTAB	   *deletions;
+	Deletion   *last_deletion;
+	HtableWritePosition before_deletions;
 }			known;
 
 /* ---- first reads ---- */
@@ -54,46 +65,26 @@ make_table_by_id(const char *name, Size entry_size)
 	return hash_create(name, 16, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 }
 
-static void
-note_first_read(HTAB *reads, HtableRowId id, HtableWritePosition position)
+static FirstRead *
+search_first_read(const char *table_name, HASHACTION action, bool *found)
 {
-	bool		found;
-	FirstRead  *first = hash_search(reads, &id, HASH_ENTER, &found);
+	HtableRowId table = htable_rowlock_id(NULL, table_name, (rc_bytes) {0});
 
-	if (!found)
-		first->position = position;
-}
-
-static const FirstRead *
-find_first_read(HTAB *reads, HtableRowId id)
-{
-	return hash_search(reads, &id, HASH_FIND, NULL);
+	return hash_search(known.first_reads, &table, action, found);
 }
 
 void
 htable_note_read_without_snapshot(const char *table_name)
 {
+	HtableWritePosition position = htable_write_position();
+	FirstRead  *first;
+	bool		found;
+
 	if (known.first_reads == NULL)
 		known.first_reads = make_table_by_id("htable_fdw first reads", sizeof(FirstRead));
-	note_first_read(known.first_reads, htable_rowlock_id(NULL, table_name, (rc_bytes) {0}), htable_write_position());
-}
-
-static bool
-has_too_many_deletions(void)
-{
-	return hash_get_num_entries(known.deletions) >= MAX_NOTED_DELETIONS;
-}
-
-static void
-note_deletion(HtableRowId cell, HtableWritePosition since)
-{
-	if (known.deletions == NULL)
-	{
-		known.deletions = make_table_by_id("htable_fdw deleted cells", sizeof(FirstRead));
-		known.first_deletion = since;
-	}
-	if (!has_too_many_deletions())
-		note_first_read(known.deletions, cell, since);
+	first = search_first_read(table_name, HASH_ENTER, &found);
+	if (!found)
+		first->position = position;
 }
 
 bool
@@ -124,8 +115,12 @@ copy_new_writes(uint64 since)
 	{
 		HTAB	   *former = known.writes;
 
+		/* A COMMIT may go back by one statement at a time, so the copy then doubles. */
+		bool		goes_back = former != NULL && since < known.first_write;
+		uint64		length = Min((end - since) * (goes_back ? 2 : 1), Min(end, HTABLE_MAX_RECENT_WRITES));
+
 		known.writes = make_table_by_id("htable_fdw concurrent writes", sizeof(KnownWrite));
-		known.first_write = known.next_write = since;
+		known.first_write = known.next_write = end - length;
 		hash_destroy(former);
 	}
 	for (; known.next_write < end; known.next_write++)
@@ -133,6 +128,7 @@ copy_new_writes(uint64 since)
 		HtableRowId id = htable_recent_write(known.next_write);
 
 		((KnownWrite *) hash_search(known.writes, &id, HASH_ENTER, NULL))->number = known.next_write;
+		CHECK_FOR_INTERRUPTS();
 	}
 	return htable_write_position().nwrites - since < HTABLE_MAX_RECENT_WRITES;
 }
@@ -146,6 +142,8 @@ count_writes_up_to(HtableRowId id)
 	return write != NULL ? write->number + 1 : 0;
 }
 
+/* ---- deleted cells ---- */
+
 /* Is a deletion known to be the last write of a cell since then? */
 static bool
 cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell, HtableWritePosition since)
@@ -153,6 +151,31 @@ cell_was_deleted_since(HtableRowId table, HtableRowId row, HtableRowId cell, Hta
 	if (!htable_row_may_be_written(table, row, since.clock) || !copy_new_writes(since.nwrites))
 		return false;
 	return count_writes_up_to(htable_id_of_deletion(cell)) > Max(since.nwrites, count_writes_up_to(cell));
+}
+
+static bool
+has_too_many_deletions(void)
+{
+	return hash_get_num_entries(known.deletions) >= MAX_NOTED_DELETIONS;
+}
+
+static void
+note_deletion(HtableRowId cell, HtableWritePosition since)
+{
+	Deletion   *deletion;
+	bool		found;
+
+	if (known.deletions == NULL)
+		known.deletions = make_table_by_id("htable_fdw deleted cells", sizeof(Deletion));
+	if (known.last_deletion == NULL)
+		known.before_deletions = since;
+	if (has_too_many_deletions())
+		return;
+	deletion = hash_search(known.deletions, &cell, HASH_ENTER, &found);
+	if (found)
+		return;
+	*deletion = (Deletion) {cell, since, GetCurrentSubTransactionId(), known.last_deletion};
+	known.last_deletion = deletion;
 }
 
 bool
@@ -164,23 +187,35 @@ htable_claim_cell_for_deletion(HtableRowId table, HtableRowId row, HtableRowId c
 	return true;
 }
 
+void
+htable_forget_claimed_cells(SubTransactionId aborted)
+{
+	while (known.last_deletion != NULL && known.last_deletion->subtransaction >= aborted)
+	{
+		HtableRowId cell = known.last_deletion->cell;
+
+		known.last_deletion = known.last_deletion->previous;
+		(void) hash_search(known.deletions, &cell, HASH_REMOVE, NULL);
+	}
+}
+
 bool
 htable_change_repeats_deletion(HtableConnection *connection, const char *table_name, rc_bytes key, const rc_netrow *net)
 {
 	HtableRowId table;
 	HtableRowId row;
 
-	if (known.deletions == NULL)
+	if (known.last_deletion == NULL)
 		return false;
 	table = htable_rowlock_id(connection, table_name, (rc_bytes) {0});
 	row = htable_rowlock_id(connection, table_name, key);
 	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells; cell++)
 	{
 		HtableRowId id = htable_id_of_cell(row, cell->family, cell->qualifier);
-		const FirstRead *first = find_first_read(known.deletions, id);
-		bool		is_claimed = cell->value.data == NULL && (first != NULL || has_too_many_deletions());
+		const Deletion *noted = hash_search(known.deletions, &id, HASH_FIND, NULL);
+		bool		is_claimed = cell->value.data == NULL && (noted != NULL || has_too_many_deletions());
 
-		if (is_claimed && cell_was_deleted_since(table, row, id, first != NULL ? first->position : known.first_deletion))
+		if (is_claimed && cell_was_deleted_since(table, row, id, noted != NULL ? noted->since : known.before_deletions))
 			return true;
 	}
 	return false;
@@ -260,7 +295,7 @@ void
 htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pending, rc_bytes key)
 {
 	const char *table_name = htable_pending_table_name(pending);
-	const FirstRead *first = find_first_read(known.first_reads, htable_rowlock_id(NULL, table_name, (rc_bytes) {0}));
+	const FirstRead *first = search_first_read(table_name, HASH_FIND, NULL);
 	HtableRowId table;
 	ChangedRow	row;
 	bool		has_all_writes;

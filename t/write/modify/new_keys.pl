@@ -55,6 +55,8 @@ for (
 	[ 'a returned timestamp is no date', '', insert('many'), update('many_dated', q{a = 'y'}) . ' RETURNING ts; '
 		. update('many_dated', q{a = 'z', ts = 4000000000000}) ],
 	[ 'NULL deletes the versions in any case', '', $two_versions, new_key('many', 'a = NULL') ],
+	[ '... also before a date', '', q{INSERT INTO many_dated VALUES (@, 'x', 1); UPDATE many SET b = 'y' WHERE k = @},
+		update('many', 'a = NULL') . '; ' . new_key('many_dated', "a = 'y', ts = $now + 50") ],
 	[ '... and so may the transaction', '', $two_versions,
 		'DELETE FROM history WHERE k = @ AND ts = 1; ' . new_key('many') ],
 	[ 'those of the row marker do not count', '', insert('many'), update('many', q{b = 'y'}), new_key('many') ],

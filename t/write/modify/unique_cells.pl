@@ -205,6 +205,11 @@ run($_, $other) for $delete, q{INSERT INTO whole VALUES (@, 'again')};
 is(run($delete) . state_of($db, 'COMMIT') . ', ' . stored(), '1, b,2', 'an earlier deletion is no conflict');
 
 new_row('old');
+$db->do(sql($_)) for 'BEGIN', q{INSERT INTO c VALUES (@, 'b', '2')}, 'SAVEPOINT s', $delete, 'ROLLBACK TO s';
+run($_, $other) for $delete, q{INSERT INTO whole VALUES (@, 'again')};
+is(run($delete) . state_of($db, 'COMMIT') . ', ' . stored(), '1, b,2', '... also after a DELETE that was rolled back');
+
+new_row('old');
 run(q{INSERT INTO c VALUES (@, 'a', '1'), (@, 'b', '2')});
 $db->do(sql($_)) for 'BEGIN', q{DELETE FROM c WHERE k = @ AND q = 'a'};
 run($delete, $other);
