@@ -71,6 +71,7 @@ is(as('alice', 'BEGIN', q{INSERT INTO person VALUES ('k1', 'Ana')}, q{UPDATE per
 
 my $granted = $t->table('granted');
 $t->htool("create\t$granted\ta;b", "grant\talice\t$granted\t-\t-\tRW", "grant\tdora\t$granted\t-\t-\tW",
+	"grant\tclara\t$granted\t-\t-\tC", (map { "grant\tclara\t$granted\t$_\t-\tRW" } qw(a b)),
 	put($granted, 'k', 'a', 'q', 'v'));
 $db->do($_) for "CREATE FOREIGN TABLE granted (k text OPTIONS (column ':key'), q text)"
 		. " SERVER hbase OPTIONS (table_name '$granted', family 'a')",
@@ -78,6 +79,7 @@ $db->do($_) for "CREATE FOREIGN TABLE granted (k text OPTIONS (column ':key'), q
 		. " v text OPTIONS (column ':value'))"
 		. " SERVER hbase OPTIONS (table_name '$granted', family 'a', shape 'cells', write_mode 'through')",
 	"GRANT ALL ON granted, cells TO $roles";
+is(as('clara', q{UPDATE granted SET k = 'new'}), '42501', '... or one that is added after grants on each family');
 is(as('alice', q{UPDATE granted SET k = 'new'}), '', '... unless the whole table may be read');
 is(as('dora', q{INSERT INTO cells VALUES ('new', 'q', 'w') ON CONFLICT (k, q) DO UPDATE SET v = EXCLUDED.v})
 		. rows('TABLE granted'), 'new,w', 'who may only write replaces a cell');

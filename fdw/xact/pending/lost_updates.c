@@ -106,7 +106,11 @@ static bool
 copy_new_writes(uint64 since)
 {
 	uint64		end = htable_write_position().nwrites;
-	bool		copy_has_start = known.writes != NULL && known.first_write <= since && since <= known.next_write;
+
+	/* REPEATABLE READ will need the older writes again, so it fills a gap. */
+	bool		fills_gap = htable_may_lose_updates() && end - known.next_write < HTABLE_MAX_RECENT_WRITES;
+	bool		copy_has_start = known.writes != NULL && known.first_write <= since &&
+		(since <= known.next_write || fills_gap);
 	bool		copy_is_too_long = end - known.first_write > 2 * HTABLE_MAX_RECENT_WRITES;
 
 	if (end - since >= HTABLE_MAX_RECENT_WRITES)

@@ -469,8 +469,9 @@ extern bool htable_claim_cell_for_deletion(HtableRowId table, HtableRowId row, H
 extern bool htable_change_repeats_deletion(HtableConnection *connection, const char *table_name, rc_bytes key,
 										   const rc_netrow *net);
 
-/* Called when a subtransaction is rolled back, and when the transaction ends. */
+/* Called when a subtransaction is rolled back. */
 extern void htable_forget_claimed_cells(SubTransactionId aborted);
+
 extern void htable_lost_updates_at_end(void);
 
 /* ---- table_lock.c ---- */

@@ -205,9 +205,20 @@ run($_, $other) for $delete, q{INSERT INTO whole VALUES (@, 'again')};
 is(run($delete) . state_of($db, 'COMMIT') . ', ' . stored(), '1, b,2', 'an earlier deletion is no conflict');
 
 new_row('old');
+run(q{INSERT INTO unread VALUES (@, 1); INSERT INTO c SELECT @, i, '' FROM generate_series(1, 9) i});
+$db->do(sql($_)) for 'BEGIN', $delete;
+run("$count; $delete", $other);
+for my $qualifier (reverse 1 .. 9)
+{
+	run("INSERT INTO c VALUES (@, 'other $qualifier', '')", $other);
+	run("DELETE FROM c WHERE k = @ AND q = '$qualifier'");
+}
+is(state_of($db, 'COMMIT'), '40001', 'later DELETEs do not hide the conflict of the first');
+
+new_row('old');
 $db->do(sql($_)) for 'BEGIN', q{INSERT INTO c VALUES (@, 'b', '2')}, 'SAVEPOINT s', $delete, 'ROLLBACK TO s';
 run($_, $other) for $delete, q{INSERT INTO whole VALUES (@, 'again')};
-is(run($delete) . state_of($db, 'COMMIT') . ', ' . stored(), '1, b,2', '... also after a DELETE that was rolled back');
+is(run($delete) . state_of($db, 'COMMIT') . ', ' . stored(), '1, b,2', 'a DELETE that was rolled back has none');
 
 new_row('old');
 run(q{INSERT INTO c VALUES (@, 'a', '1'), (@, 'b', '2')});
