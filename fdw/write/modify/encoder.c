@@ -266,7 +266,7 @@ htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *
 			continue;
 		if (column->codec != NULL && htable_codec_finer_unit(column->codec) != NULL)
 			encoder->times.unix_times = lappend(encoder->times.unix_times, column);
-		if (is_string_in_cell(column))
+		if (column->codec != NULL && is_string_in_cell(column))
 			encoder->strings = lappend(encoder->strings, column);
 		if (column->kind == HTABLE_COLUMN_CELL && column->element > 0)
 			htable_packed_cell_add(mapping, &encoder->packed, column);

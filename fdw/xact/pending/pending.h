@@ -265,8 +265,8 @@ extern void htable_stamp_row(HtableRowStamper *stamper, rc_bytes key, bool moves
 extern void htable_stamp_unknown_rows(HtableConnection *connection, const char *table_name, bool moves);
 
 /*
- * Add to the ring a family of the row that was stamped last, or all that its change has written over the cells `stored`.
- * They raise no error.
+ * Add to the ring a family of the row that was stamped last, or all that its change has written over the cells
+ * `stored`.  They raise no error.
  */
 extern void htable_stamp_family(HtableRowStamper *stamper, rc_bytes family);
 extern void htable_stamp_change(HtableRowStamper *stamper, const rc_netrow *net, const rc_row *stored);
