@@ -52,7 +52,7 @@ SELECT outcome($$UPDATE t SET k = k, at = '2102-01-01' WHERE k = 'a'$$);
 SELECT outcome($$UPDATE t SET k = k, ttl = '1 day' WHERE k = 'a'$$);
 -- another key is meant, too
 INSERT INTO t (k, v) VALUES ('d', 'without older versions');
-SELECT outcome($$UPDATE t SET k = 'c', v = 'x', ttl = NULL WHERE k = 'd'$$);
+SELECT outcome($$UPDATE t SET k = 'c', v = 'x', ttl = '1 day' WHERE k = 'd'$$);
 SELECT k, v FROM t WHERE k IN ('c', 'd');
 -- a trigger that sets what was there
 CREATE FUNCTION as_before() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.at := OLD.at; NEW.m := OLD.m; RETURN NEW; END $$;
