@@ -21,14 +21,20 @@
 double		(*htable_key_distances_hook) (HtableConnection *, const HtableMapping *, const rc_read *, float *);
 
 bool
-htable_read_is_key_list(const rc_read *read)
+htable_ranges_are_single_keys(const rc_read *read)
 {
 	for (const rc_range *range = read->ranges; range < read->ranges + read->nranges; range++)
 	{
 		if (!range->start_inclusive || !range->stop_inclusive || !rc_bytes_equal(range->start, range->stop))
 			return false;
 	}
-	return read->more_ranges == NULL && read->salt_buckets == 0;
+	return true;
+}
+
+bool
+htable_read_is_key_list(const rc_read *read)
+{
+	return htable_ranges_are_single_keys(read) && read->more_ranges == NULL && read->salt_buckets == 0;
 }
 
 /* Does key b follow key a by a small step of the last byte, or by a carry into the byte before it? */

@@ -155,19 +155,6 @@ make_row_lock_id(const RowLockStage *marks, rc_bytes key)
 	return htable_rowlock_id(marks->source.desc->connection, marks->mapping->table_name, key);
 }
 
-static bool
-lists_single_keys(const rc_read *read)
-{
-	for (size_t i = 0; i < read->nranges; i++)
-	{
-		const rc_range *range = &read->ranges[i];
-
-		if (!range->start_inclusive || !range->stop_inclusive || !rc_bytes_equal(range->start, range->stop))
-			return false;
-	}
-	return true;
-}
-
 /*
  * Provisionally locks (reserves) the rows of a read that lists single keys. Returns false unless all are reserved.
  * UPDATE and DELETE wait for locks here, which saves a second read of a busy row; FOR UPDATE and FOR SHARE wait
@@ -178,7 +165,7 @@ reserve_row_locks_for_keys(const RowLockStage *marks, const rc_read *read)
 {
 	const void *owner = marks->mark != NULL ? locking_clause_owner_id(marks->estate) : marks->estate;
 
-	if (!lists_single_keys(read))
+	if (!htable_ranges_are_single_keys(read))
 		return false;
 	for (size_t i = 0; i < read->nranges; i++)
 	{
@@ -192,7 +179,7 @@ reserve_row_locks_for_keys(const RowLockStage *marks, const rc_read *read)
 static void
 note_listed_rows(RowLockStage *marks, const rc_read *read)
 {
-	marks->reads_ranges |= !lists_single_keys(read);
+	marks->reads_ranges |= !htable_ranges_are_single_keys(read);
 	for (size_t i = 0; i < read->nranges && !marks->reads_ranges; i++)
 	{
 		HtableRowId row = make_row_lock_id(marks, read->ranges[i].start);

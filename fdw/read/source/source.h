@@ -688,6 +688,9 @@ extern rc_bytes htable_first_key_with_image(const HtableScanDesc *desc, HtableIm
 extern double (*htable_key_distances_hook) (HtableConnection *connection, const HtableMapping *mapping,
 											const rc_read *read, float *distances);
 
+/* Is each of read->ranges one key?  The read may have further ranges, or a salt. */
+extern bool htable_ranges_are_single_keys(const rc_read *read);
+
 /* Are all ranges of the read single row keys? */
 extern bool htable_read_is_key_list(const rc_read *read);
 
