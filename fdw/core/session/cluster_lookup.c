@@ -7,17 +7,13 @@
 #include "miscadmin.h"
 
 bool
-htable_locate_table(HtableConnection *connection, const char *table_name, int timeout, void (*poll) (void),
-					rc_error *err)
+htable_locate_table(HtableConnection *connection, const char *table_name, void (*poll) (void), rc_error *err)
 {
 	rc_regionwalk *walk;
 	const rc_bytes *start;
 	volatile rc_status status;
 
-	if (timeout > 0)
-		htable_session_hurry(connection, timeout);
-	else
-		htable_session_set_deadline(connection);
+	htable_session_set_deadline(connection);
 	if (rc_regionwalk_open(htable_session_client(connection), htable_text_bytes(table_name), &walk, err) != RC_OK)
 		return false;
 	PG_TRY();
@@ -72,7 +68,7 @@ htable_try_identify_cluster(HtableConnection *connection, void (*poll) (void), r
 	HtableCluster *cluster = htable_host_cluster(htable_session_host(connection));
 
 	htable_cluster_update(cluster, "");
-	return cluster->id != 0 || htable_locate_table(connection, "hbase:meta", 0, poll, err) ? cluster : NULL;
+	return cluster->id != 0 || htable_locate_table(connection, "hbase:meta", poll, err) ? cluster : NULL;
 }
 
 const HtableCluster *

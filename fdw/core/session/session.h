@@ -742,11 +742,8 @@ extern uint64 htable_find_cluster_id(Oid serverid);
 /* Returns the end key of the region that has this row key; it is empty for the last region. */
 extern rc_bytes htable_end_of_region(HtableConnection *connection, const char *table_name, rc_bytes key);
 
-/*
- * Finds the first region of a table within `timeout` ms, or with 0 as long as any operation may take.  `poll`, which
- * may be NULL, is called whenever the latch is set.
- */
-extern bool htable_locate_table(HtableConnection *connection, const char *table_name, int timeout, void (*poll) (void),
+/* Finds the first region of a table.  `poll`, which may be NULL, is called whenever the latch is set. */
+extern bool htable_locate_table(HtableConnection *connection, const char *table_name, void (*poll) (void),
 								rc_error *err);
 
 /*

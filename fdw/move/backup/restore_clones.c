@@ -75,7 +75,7 @@ is_unmarked_clone(HtableConnection *connection, const HtableBackupEvent *event)
 {
 	rc_error	ignored;
 
-	(void) htable_locate_table(connection, event->table_name, 0, NULL, &ignored);
+	(void) htable_locate_table(connection, event->table_name, NULL, &ignored);
 	return event->cluster != 0 && event->cluster == htable_find_cluster_id(htable_session_server(connection)) &&
 		htable_oldest_region_time(connection, event->table_name) < htable_instant_floor(event->logged_at);
 }

@@ -68,7 +68,7 @@ cluster_has_index_table(HtableConnection *connection, Oid relid, const char *nam
 	if (htable_cache_find(connection, HTABLE_CACHE_MISSING_INDEXES, name) != NULL)
 		return false;
 	LockRelationOid(relid, AccessShareLock);
-	is_found = htable_locate_table(connection, name, 0, NULL, &err);
+	is_found = htable_locate_table(connection, name, NULL, &err);
 	UnlockRelationOid(relid, AccessShareLock);
 	if (is_found || err.status == RC_TABLE_DISABLED)
 		return true;
