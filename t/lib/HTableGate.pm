@@ -67,8 +67,8 @@ sub run
 	return ($state, $state eq '' ? '' : $db->errstr);
 }
 
-# Is called while a statement runs and nothing arrives.
-sub when_quiet { return }
+# Is called while a statement runs and nothing arrives.  A test may set a callback for that.
+sub when_quiet { my ($self) = @_; return $self->{when_quiet} && $self->{when_quiet}->() }
 
 # Returns how many calls of a method the last statement has made.
 sub calls { return $_[0]{counts}{ $_[1] } // 0 }

@@ -30,7 +30,7 @@ wake_to_check_for_cancel(void)
 }
 
 void
-htable_commit_hold_interrupts(bool writes_now)
+htable_commit_hold_interrupts(void)
 {
 	Assert(!holds_interrupts);
 	if (wake_timer == MAX_TIMEOUTS)
@@ -44,7 +44,6 @@ htable_commit_hold_interrupts(bool writes_now)
 	CHECK_FOR_INTERRUPTS();
 	HOLD_INTERRUPTS();
 	holds_interrupts = true;
-	htable_host_commit_is_writing = writes_now;
 	enable_timeout_every(wake_timer, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), CANCEL_CHECK_INTERVAL_MS),
 						 CANCEL_CHECK_INTERVAL_MS);
 }

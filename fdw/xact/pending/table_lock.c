@@ -17,10 +17,7 @@
 #include "common/hashfn.h"
 #include "storage/lmgr.h"
 
-/*
- * Number of shared counters for htable_writer_start_counter.  If two tables share one, a single-row COMMIT may do a
- * needless lookup.
- */
+/* Number of shared counters of writers.  If two tables share one, a COMMIT may check unique values needlessly. */
 #define NUM_WRITER_START_COUNTERS	4096
 
 static LOCKTAG
@@ -52,8 +49,8 @@ add_to_writer_start_counter(const LOCKTAG *tag, int amount)
 	return pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % NUM_WRITER_START_COUNTERS], amount);
 }
 
-uint64
-htable_writer_start_counter(const char *table_name)
+static uint64
+writer_start_counter(const char *table_name)
 {
 	LOCKTAG		tag = table_lock_tag(table_name);
 
@@ -112,13 +109,13 @@ htable_table_unlock(const char *table_name)
 
 /*
  * Waits for bulk loads into the table.  ShareLock is granted only while no writer that advances
- * htable_writer_start_counter is running, and any later writer advances it.
+ * writer_start_counter is running, and any later writer advances it.
  */
 uint64
 htable_wait_for_bulk_loads(const char *table_name, bool wants_epoch)
 {
 	bool		has_no_writers = wants_epoch && acquire_table_lock(table_name, ShareLock, true);
-	uint64		epoch = has_no_writers ? htable_writer_start_counter(table_name) : 0;
+	uint64		epoch = has_no_writers ? writer_start_counter(table_name) : 0;
 
 	if (!has_no_writers)
 		(void) acquire_table_lock(table_name, RowShareLock, false);
@@ -243,5 +240,5 @@ htable_table_lock_for_reads(const List *table_names)
 bool
 htable_pending_epoch_is_current(const HtablePending *pending)
 {
-	return pending->epoch != 0 && pending->epoch == htable_writer_start_counter(pending->table_name);
+	return pending->epoch != 0 && pending->epoch == writer_start_counter(pending->table_name);
 }

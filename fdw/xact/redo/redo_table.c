@@ -82,6 +82,12 @@ htable_redo_open(LOCKMODE mode)
 	return htable_open_extension_table("htable_redo", COLUMN_ITEMS, mode);
 }
 
+Relation
+htable_redo_require(LOCKMODE mode)
+{
+	return htable_require_extension_table("htable_redo", COLUMN_ITEMS, mode);
+}
+
 static pg_atomic_uint32 *
 stored_kb(void)
 {
