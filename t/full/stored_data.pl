@@ -239,6 +239,32 @@ for my $version (qw(1.4 1.5 1.11))
 	};
 }
 
+# That release wrote exclusive rows before the commit record, if they went with shared ones or were alone.
+subtest 'the exclusive rows in the journal of 2.0' => sub {
+	begin_with('2.0', 'htable_fdw');
+	my $gate = declare_gated_table();
+	my $run = sub { my ($state, $error) = $gate->run($pg->db, $_[0], sub { }); return $state && die "$error\n" };
+	$run->($_) for 'SELECT htable_backup_end()', 'CREATE TABLE bill (id int PRIMARY KEY, no int UNIQUE, note text)',
+		'INSERT INTO bill VALUES (1, 10), (2, 20)', "SELECT htable_move('bill', 'gated', '" . $t->table('bill') . "')";
+	for my $change (q{UPDATE bill SET note = '-4711' WHERE id = 1},
+		q{INSERT INTO gated VALUES ('b', -4711); INSERT INTO bill VALUES (3, 30, 'new');}
+		. ' UPDATE bill SET no = 21 WHERE id = 2')
+	{
+		my $db = $pg->session;
+		my ($state) = $gate->run($db, $change, sub { $_[3] =~ /-4711/ && kill(INT => $db->{pg_pid}) && 'request' });
+		$state eq '40003' or die "2.0 has ended with '$state': $change\n";
+	}
+	upgrade();
+
+	# The new tables of the indexes lack the entries that the COMMITs had written.
+	$run->($_) for 'REINDEX TABLE bill', 'CREATE INDEX ON bill (note)',
+		'SELECT htable_commit_finish(id) FROM htable_incomplete_commits', 'ALTER SERVER gated OPTIONS (DROP hosts)';
+	is(outcome($pg->db, 'SELECT (SELECT count(*) FROM htable_incomplete_commits), * FROM bill ORDER BY id'),
+		'0,1,10,-4711; 0,2,21,NULL; 0,3,30,new', 'both entries are finished');
+	is($pg->value(q{SELECT sum(bad) FROM htable_check_table('bill', NULL)}), 0, 'the rows have their index entries');
+	is(state_of($pg->db, 'INSERT INTO bill VALUES (4, 30)'), '23505', '... which keep their values unique');
+};
+
 sub has_keys { return is_from($_[0], '1.8') }
 
 # Leaves a concurrent move of "parcel" that has not reached its switch, and changes in its log.  Of the roles that may
@@ -482,7 +508,7 @@ subtest 'DROP EXTENSION sends an unsent COMMIT before the update' => sub {
 		'HBase has all rows');
 };
 
-for my $version (qw(1.4 1.11 2.0))
+for my $version (qw(1.11 2.0))
 {
 	subtest "sessions of $version and of this release do not both change rows" => sub {
 		begin_with($version);

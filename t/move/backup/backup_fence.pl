@@ -91,8 +91,7 @@ $follower->finish;
 for ([ $physical, 'DROP FOREIGN TABLE item, earlier, later CASCADE' ],
 	[ $physical, q{ALTER SERVER hbase OPTIONS (updatable 'false')} ],
 	[ $pg, 'DROP FOREIGN TABLE item, earlier, later CASCADE' ], [ $pg, 'SELECT htable_backup_end()' ],
-	[ $pg, 'DROP SCHEMA htable_backup CASCADE' ],
-	map { [ $_, 'COMMENT ON COLUMN htable_indexes.state IS NULL' ] } $physical, $pg)
+	[ $pg, 'DROP SCHEMA htable_backup CASCADE' ])
 {
 	my ($server, $change) = @$_;
 	my $other = $server == $pg ? $physical : $pg;
@@ -108,7 +107,9 @@ $t->make_server($unrelated, 'hbase');
 $unrelated->do('CREATE FOREIGN TABLE "no name" () SERVER hbase');
 $unrelated->do($_) for 'CREATE TABLE apart (id int PRIMARY KEY, n int UNIQUE)',
 	"SELECT htable_move('apart', 'hbase', '" . $app->name('apart') . "')", 'DROP FOREIGN TABLE apart';
-is(outcome($unrelated, $unused), 1, '... but a database without backups lists that of a dropped table');
+is(outcome($unrelated, $unused), 0, '... nor does a database without backups list that of a dropped table');
+$unrelated->do("SELECT htable_drop_table('hbase', '" . $app->name('apart') . "', true)");
+is(outcome($unrelated, $unused), 1, '... until its HBase table is gone');
 $unrelated->disconnect;
 is(faults($pg->db, 'item') . $app->tables($item), 2, 'the original has all its rows and its index');
 

@@ -130,7 +130,7 @@ $pg->run(q{ALTER FOREIGN TABLE item OPTIONS (mvcc 'off')}, 'BEGIN', 'UPDATE item
 my $next = 'SELECT pg_snapshot_xmax(pg_current_snapshot())';
 my $before = $pg->value($next);
 $pg->run('COMMIT');
-is($pg->value($next), $before, 'without mvcc, a COMMIT of one row needs no local transaction again');
+cmp_ok($pg->value($next), '>', $before, 'without backups and mvcc, PostgreSQL still decides a COMMIT of one row');
 
 # ---- a dump of 1.11, which did not follow a replaced function ----
 

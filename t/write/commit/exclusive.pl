@@ -53,23 +53,25 @@ sub begin_case
 }
 
 # Returns whether an RPC writes a row of the current test case.  A read names each row key once, whereas a write repeats
-# it in its cells, or in the coprocessor call.  Requests that only probe the server have no cell.
+# it in its cells, or in the coprocessor call.  Requests that test the server's release have no cell.
 sub is_write
 {
 	my ($method, $request) = @_;
 	my %times;
-	return $method =~ /Multi|Mutate|ExecService/ && $request =~ /\x02cf/ && $request !~ /may this be written/
+	return $method =~ /Multi|Mutate|ExecService/ && $request =~ /\x02cf/
 		&& grep { ++$times{$_} > 1 } $request =~ /\Q$key\E(\w)/g;
 }
 
 # Runs SQL through the proxy $gate, and calls $before_write before the first writing RPC.  Returns the SQLSTATE, and a
-# letter for each RPC: r for a read, w for an unconditional write, and c for a conditional one.
+# letter for each RPC: r for a read, w for an unconditional write, and c for a conditional one.  Probes get none, since
+# they depend on the time since the last one.
 sub run
 {
 	my ($sql, $before_write) = @_;
 	my $calls = '';
 	my ($state) = $gate->run($db, sql($sql), sub {
 		my ($method, undef, undef, $request) = @_;
+		return if $request =~ /may this be written/;
 		$calls .= !is_write($method, $request) ? 'r' : $request =~ /Comparator|Filter/ ? 'c' : 'w';
 		return $before_write && $calls =~ /^r*[wc]$/ ? $before_write->() : undef;
 	});
@@ -155,10 +157,10 @@ for my $kind (qw(plain atomic))
 	{
 		my ($sql, $wanted) = @$_;
 		begin_case();
-		like(join(' ', run($sql), rows()), qr/^ rr?[wc] \Q$wanted\E$/, "$kind table: three RPCs do for $sql");
+		like(join(' ', run($sql), rows()), qr/^ rr?w \Q$wanted\E$/, "$kind table: three RPCs do for $sql");
 		set_mvcc('off');
 		begin_case();
-		like(join(' ', run($sql), rows()), qr/^ r[wc] \Q$wanted\E$/, '... and two without mvcc');
+		like(join(' ', run($sql), rows()), qr/^ rr?w \Q$wanted\E$/, '... also without mvcc');
 		set_mvcc();
 	}
 

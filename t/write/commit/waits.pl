@@ -80,13 +80,12 @@ for my $layout (qw(cells packed))
 {
 	$db->do("SET search_path = $layout, public");
 
-	# In cells, COMMIT reads the row again for its old version.
-	my $usual = $layout eq 'packed' ? 2 : 3;
-	is(waits('', $_), $usual, "$layout: $usual waits for $_") for $sell,
+	# The statement reads the row, and COMMIT looks it up and writes it.
+	is(waits('', $_), 3, "$layout: 3 waits for $_") for $sell,
 		q{UPDATE book SET year = #, sold = sold + 1, title = 'saved' WHERE id = #},
 		q{INSERT INTO book VALUES (#) ON CONFLICT (id) DO UPDATE SET sold = book.sold + 1};
 	is(with_switch_off('unchanged_entries', '', 'UPDATE book SET year = year WHERE id = #'), 3,
-		'... unless turned off');
+		'... also if the lookup reads the indexed values');
 	is(waits('', 'UPDATE book SET year = -year WHERE id = #'), 5, "$layout: a changed value moves its entry");
 	is(query('SELECT id FROM book WHERE year IN (#, -#) AND year < 0'), $number, '... where the index finds it');
 	is(waits('', 'DELETE FROM book WHERE id = #'), 4, "$layout: the probe of a DELETE goes with its lookup");
@@ -102,14 +101,14 @@ for my $layout (qw(cells packed))
 	is(waits('BEGIN; INSERT INTO book VALUES (-#)', 'SELECT * FROM book WHERE id = -#', 'ROLLBACK'), 0,
 		"$layout: an inserted row is not read");
 
-	# The write of a locked row follows a lookup, and would need no condition in a table without indexes.
+	# The canceled COMMIT stays committed, and the DELETE sends it first.
 	$number++;
 	$meter->waits($db, s/#/$number/gr) for 'BEGIN; SELECT FROM book WHERE id = # FOR UPDATE',
 		q{UPDATE book SET title = 'late' WHERE id = #};
 	my ($state) = $meter->run($db, 'COMMIT', sub { $_[3] =~ /late/ && kill(INT => $db->{pg_pid}) ? 'request' : undef });
 	$meter->waits($db, "DELETE FROM book WHERE id = $number");
 	$meter->deliver_lost_request;
-	is("$state " . query('SELECT count(*) FROM book WHERE id = #'), '40003 0',
+	is("$state " . query('SELECT count(*) FROM book WHERE id = #'), ' 0',
 		"$layout: a late UPDATE revives no row without its entry");
 
 	# An index that is built in between has only the transaction's first value.

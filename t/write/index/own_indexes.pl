@@ -153,7 +153,7 @@ is( join('|', map { $db->pg_error_field($_) } qw(primary detail schema table con
 	'with the message and fields of a local table');
 is(state_of($db, q{INSERT INTO t VALUES (0, 'x'), (-1, 'x') ON CONFLICT (u) DO UPDATE SET n = 1}), '21000',
 	'DO UPDATE cannot affect a row twice');
-is(state_of($db, 'CREATE UNIQUE INDEX ON t (a)') . leftovers(), '235051', 'duplicates stop a build before it writes');
+is(state_of($db, 'CREATE UNIQUE INDEX ON t (a)') . leftovers(), '235050', 'duplicates stop a build before it writes');
 for (   [ q{INSERT INTO t VALUES (-1, 'w')}, 'COMMIT', q{(-2, 'w')}, '23505' ],
 	[ q{INSERT INTO t VALUES (-3, 'x')}, 'ROLLBACK', q{(-4, 'x')}, '' ],
 	[ 'DELETE FROM t WHERE id = -1', 'COMMIT', q{(-5, 'w')}, '' ],

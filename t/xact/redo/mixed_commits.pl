@@ -71,6 +71,8 @@ sub lock_table
 	return sub { $holder->ping && $holder->do('ROLLBACK') };
 }
 
+sub stop_standby { $standby->stop; return sub { $standby->start } }
+
 sub pause_standby
 {
 	$standby->run('SELECT pg_wal_replay_pause()');
@@ -105,9 +107,9 @@ my @steps = (
 	{ name => 'after the moved row', rpc => qr/the debit/, part => 'answer', gives => COMMITTED },
 	{ name => 'at the old index entry', rpc => qr/\Q$index\E,/, after => qr/the debit/, gives => COMMITTED });
 
-# The standby is paused only once the shared rows are sent, since COMMIT also waits for it before.
+# COMMIT waits for the standby before it writes the shared tables, and after its commit record.
 my @steps_of_standby = (
-	{ name => 'in the first wait for the standby', holds => \&pause_standby, waits => 'SyncRep', gives => NOTHING },
+	{ name => 'in the first wait for the standby', holds => \&stop_standby, waits => 'SyncRep', gives => NOTHING },
 	{ name => 'in the last wait for the standby', holds => \&pause_standby, after => qr/the audit/, waits => 'SyncRep',
 		gives => COMMITTED });
 
