@@ -1047,3 +1047,31 @@ CREATE EVENT TRIGGER htable_lock_for_mvcc ON ddl_command_end
   EXECUTE FUNCTION htable_keep_cells();
 ALTER EVENT TRIGGER htable_lock_for_mvcc ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_lock_for_mvcc IS 'a change of a server''s option mvcc waits for its tables'' users';
+
+--
+-- Statements in many transactions
+--
+
+CREATE TABLE htable_batch_runs (
+  id bigint PRIMARY KEY, target regclass NOT NULL, statement text NOT NULL, caller regrole NOT NULL,
+  started_at timestamptz NOT NULL, pid integer NOT NULL, rows_changed bigint NOT NULL, rows_left bigint NOT NULL,
+  origin text NOT NULL)
+USING heap;
+COMMENT ON TABLE htable_batch_runs IS 'lists the unfinished runs of htable_in_batches';
+
+CREATE TABLE htable_batch_keys (
+  run bigint REFERENCES htable_batch_runs ON DELETE CASCADE, batch bigint, is_unknown boolean NOT NULL,
+  row_keys bytea[] NOT NULL, PRIMARY KEY (run, batch))
+USING heap;
+COMMENT ON TABLE htable_batch_keys IS 'has the row keys that the runs of htable_in_batches have left';
+
+-- Only the procedure inserts and updates, whatever the default privileges are.
+ALTER TABLE htable_batch_runs ENABLE ROW LEVEL SECURITY;
+ALTER TABLE htable_batch_keys ENABLE ROW LEVEL SECURITY;
+CREATE POLICY show ON htable_batch_runs FOR SELECT
+  USING (pg_catalog.pg_has_role(caller, 'USAGE') OR pg_catalog.pg_has_role('pg_read_all_stats', 'USAGE'));
+CREATE POLICY give_up ON htable_batch_runs FOR DELETE USING (pg_catalog.pg_has_role(caller, 'USAGE'));
+CREATE POLICY show ON htable_batch_keys FOR SELECT
+  USING (EXISTS (SELECT FROM htable_batch_runs WHERE id = run AND pg_catalog.pg_has_role(caller, 'USAGE')));
+GRANT SELECT, DELETE ON htable_batch_runs TO PUBLIC;
+GRANT SELECT ON htable_batch_keys TO PUBLIC;
