@@ -10,6 +10,12 @@ COMMENT ON COLUMN htable_indexes.state IS NULL;
 -- Statements in many transactions
 --
 
+CREATE PROCEDURE htable_in_batches(statement text, resume boolean DEFAULT false, INOUT rows_changed bigint DEFAULT NULL)
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON PROCEDURE htable_in_batches(text, boolean, bigint) IS
+  'runs an UPDATE or DELETE in many transactions beside other writers, and changes each row once';
+
 CREATE TABLE htable_batch_runs (
   id bigint PRIMARY KEY, target regclass NOT NULL, statement text NOT NULL, caller regrole NOT NULL,
   started_at timestamptz NOT NULL, pid integer NOT NULL, rows_changed bigint NOT NULL, rows_left bigint NOT NULL,

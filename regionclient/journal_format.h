@@ -13,6 +13,7 @@
 #include "rowchange.h"
 
 #define RC_JOURNAL_HEADER_SIZE	57
+#define RC_JOURNAL_RUN_SIZE		8
 
 /* Whether an item has been written to HBase, as far as its writer knows.  The values are stored on disk. */
 typedef enum rc_journal_progress
@@ -67,6 +68,7 @@ typedef struct rc_journal_entry
 	uint64_t	origin;
 	uint64_t	xid;
 	bool		xid_is_durable;
+	uint64_t	run;			/* If not 0, it takes the first RC_JOURNAL_RUN_SIZE bytes of body_size. */
 	bool		rolled_back;	/* this field and the next three are stored in the trailer */
 	rc_journal_outcome_lookup_state lookup;
 	int64_t		ended_at;		/* a time by which the session that wrote the entry had stopped, or 0 */
@@ -93,10 +95,13 @@ rc_journal_trailer_size(const rc_journal_entry *entry)
 	return (size_t) entry->nitems + sizeof(uint8_t) + sizeof(int64_t) + sizeof(uint32_t);
 }
 
+/* Returns the items of the body. */
 static inline rc_bytes
 rc_journal_body(const rc_journal_entry *entry)
 {
-	return (rc_bytes) {entry->data + RC_JOURNAL_HEADER_SIZE, entry->body_size};
+	size_t		skipped = entry->run != 0 ? RC_JOURNAL_RUN_SIZE : 0;
+
+	return (rc_bytes) {entry->data + RC_JOURNAL_HEADER_SIZE + skipped, entry->body_size - skipped};
 }
 
 /* Serializes an item, which the caller appends to the body.  Returns false if out of memory. */
@@ -111,6 +116,9 @@ extern void rc_journal_seal_trailer(const rc_journal_entry *entry);
 
 /* Parses an entry, which other bytes may follow.  A torn trailer is replaced in `data` by one with unknown progress. */
 extern rc_journal_status rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry);
+
+/* Does an entry with these RC_JOURNAL_HEADER_SIZE first bytes have a `run`? */
+extern bool rc_journal_header_has_run(const uint8_t *header);
 
 /* ---- stored actions (redo_format.c) ---- */
 

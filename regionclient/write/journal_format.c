@@ -15,6 +15,11 @@
 #define JOURNAL_FORMAT_VERSION	1
 #define HEADER_CHECKSUM_OFFSET	(RC_JOURNAL_HEADER_SIZE - sizeof(uint32_t))
 
+/* The header's flags. */
+#define FLAGS_OFFSET			40
+#define FLAG_XID_IS_DURABLE		1
+#define FLAG_HAS_RUN			2
+
 static uint32_t
 extend_crc32(uint32_t before, const uint8_t *data, size_t size)
 {
@@ -81,16 +86,20 @@ void
 rc_journal_encode_header(const rc_journal_entry *entry)
 {
 	uint8_t    *at = store_big_endian(store_big_endian(entry->data, JOURNAL_MAGIC, 4), JOURNAL_FORMAT_VERSION, 4);
+	uint8_t    *body = entry->data + RC_JOURNAL_HEADER_SIZE;
 
+	if (entry->run != 0)
+		store_big_endian(body, entry->run, RC_JOURNAL_RUN_SIZE);
 	at = store_big_endian(at, (uint64_t) entry->time, 8);
 	at = store_big_endian(at, entry->database, 4);
 	at = store_big_endian(at, entry->role, 4);
 	at = store_big_endian(at, entry->origin, 8);
 	at = store_big_endian(at, entry->xid, 8);
-	at = store_big_endian(at, entry->xid_is_durable, 1);
+	at = store_big_endian(at, (entry->xid_is_durable ? FLAG_XID_IS_DURABLE : 0) | (entry->run != 0 ? FLAG_HAS_RUN : 0),
+						  1);
 	at = store_big_endian(at, entry->nitems, 4);
 	at = store_big_endian(at, entry->body_size, 4);
-	at = store_big_endian(at, extend_crc32(0, rc_journal_body(entry).data, entry->body_size), 4);
+	at = store_big_endian(at, extend_crc32(0, body, entry->body_size), 4);
 	store_big_endian(at, extend_crc32(0, entry->data, HEADER_CHECKSUM_OFFSET), 4);
 }
 
@@ -104,8 +113,15 @@ rc_journal_seal_trailer(const rc_journal_entry *entry)
 	store_big_endian(at, trailer_checksum(entry), 4);
 }
 
+bool
+rc_journal_header_has_run(const uint8_t *header)
+{
+	return (header[FLAGS_OFFSET] & FLAG_HAS_RUN) != 0;
+}
+
+/* Returns whether the body is valid, and sets entry->run. */
 static bool
-body_is_valid(const rc_journal_entry *entry, size_t size, uint32_t sum)
+parse_body(rc_journal_entry *entry, size_t size, uint32_t sum)
 {
 	rc_bytes	body = rc_journal_body(entry);
 	rc_journal_item item;
@@ -114,7 +130,9 @@ body_is_valid(const rc_journal_entry *entry, size_t size, uint32_t sum)
 	if (entry->nitems > size || (uint64_t) RC_JOURNAL_HEADER_SIZE + body.len + rc_journal_trailer_size(entry) > size ||
 		extend_crc32(0, body.data, body.len) != sum)
 		return false;
-	while (rc_journal_next_item(&body, &item))
+	if (rc_journal_header_has_run(entry->data) && body.len >= RC_JOURNAL_RUN_SIZE)
+		entry->run = rc_load_u64(body.data);
+	for (body = rc_journal_body(entry); rc_journal_next_item(&body, &item);)
 		n++;
 	return body.len == 0 && n == entry->nitems;
 }
@@ -138,12 +156,12 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 	entry->role = rc_reader_u32(&in);
 	entry->origin = rc_reader_u64(&in);
 	entry->xid = rc_reader_u64(&in);
-	entry->xid_is_durable = rc_reader_u8(&in) != 0;
+	entry->xid_is_durable = (rc_reader_u8(&in) & FLAG_XID_IS_DURABLE) != 0;
 	entry->nitems = rc_reader_u32(&in);
 	entry->body_size = rc_reader_u32(&in);
-	if (!body_is_valid(entry, size, rc_reader_u32(&in)))
+	if (!parse_body(entry, size, rc_reader_u32(&in)))
 	{
-		entry->nitems = entry->body_size = 0;
+		entry->run = entry->nitems = entry->body_size = 0;
 		return RC_JOURNAL_BAD_BODY;
 	}
 	trailer = rc_journal_trailer(entry);

@@ -19,6 +19,7 @@
  * HtableLookupPlan.
  */
 #include "clause_common.h"
+#include "fdw/core/base/current_batch.h"
 #include "fdw/read/decode/target.h"
 #include "fdw/read/source/index.h"
 
@@ -452,6 +453,8 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	bool		pages_by_index;
 
 	add_unparameterised_paths(root, rel, order);
+	if (htable_plans_keys_of_batch(root, rel))
+		return;
 	pages_by_index = info->indexes != NIL && add_index_paths(root, rel);
 	add_parameterised_paths(root, rel);
 	/* A Merge Append would run the scans of such partitions beside each other. */

@@ -8,6 +8,7 @@
 #include "journal.h"
 #include "fdw/xact/replay/replay.h"
 
+#include "access/genam.h"
 #include "access/table.h"
 #include "access/xlog.h"
 #include "funcapi.h"
@@ -16,6 +17,7 @@
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rls.h"
@@ -29,6 +31,7 @@ PG_FUNCTION_INFO_V1(htable_commit_finish);
 PG_FUNCTION_INFO_V1(htable_commit_forget);
 
 #define COPIED_DATA_DIRECTORY	"The data directory has been copied or restored since the entry was written."
+#define NEEDED_BY_RUN			"It belongs to an unfinished run of htable_in_batches."
 
 /* The columns of one foreign table that the current role may see. */
 typedef struct VisibleColumns
@@ -57,6 +60,39 @@ why_commit_cannot_be_finished(const HtableIncompleteCommit *kept)
 	return kept->is_copy ? COPIED_DATA_DIRECTORY : NULL;
 }
 
+/* Is the entry that of a run of htable_in_batches which is neither complete nor given up?  Ignores row security. */
+static bool
+is_needed_by_run(const HtableIncompleteCommit *kept)
+{
+	Relation	runs = kept->entry.run != 0 && kept->entry.database == MyDatabaseId ?
+		htable_open_any_extension_table(HTABLE_BATCH_RUNS_TABLE, AccessShareLock) : NULL;
+	ScanKeyData id;
+	SysScanDesc scan;
+	bool		exists;
+
+	if (runs == NULL)
+		return false;
+	ScanKeyInit(&id, 1, BTEqualStrategyNumber, F_INT8EQ, UInt64GetDatum(kept->entry.run));
+	scan = systable_beginscan(runs, InvalidOid, false, NULL, 1, &id);
+	exists = systable_getnext(scan) != NULL;
+	systable_endscan(scan);
+	table_close(runs, AccessShareLock);
+	return exists;
+}
+
+/* Without the entry, the run would change its written rows again. */
+static void
+refuse_if_needed_by_run(const HtableIncompleteCommit *kept, const char *action)
+{
+	if (is_needed_by_run(kept))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot %s incomplete commit %lld", action, (long long) kept->id),
+				 errdetail_internal("%s", NEEDED_BY_RUN),
+				 errhint("Resume the run, or give it up: DELETE FROM " HTABLE_BATCH_RUNS_TABLE " WHERE id = %lld",
+						 (long long) kept->entry.run)));
+}
+
 /* Is the entry shown in this database?  One whose database is gone, or whose header is unreadable, shows in all. */
 static bool
 is_shown_in_this_database(const HtableIncompleteCommit *kept)
@@ -72,7 +108,7 @@ emit_incomplete_commit(const ReturnSetInfo *result, const HtableIncompleteCommit
 {
 	const rc_journal_entry *entry = &kept->entry;
 	const char *role = GetUserNameFromId(entry->role, true);
-	const char *obstacle = why_commit_cannot_be_finished(kept);
+	const char *obstacle = is_needed_by_run(kept) ? NEEDED_BY_RUN : why_commit_cannot_be_finished(kept);
 	ArrayBuildState *tables = initArrayResult(TEXTOID, CurrentMemoryContext, false);
 	rc_bytes	body = rc_journal_body(entry);
 	rc_journal_item item;
@@ -662,13 +698,35 @@ log_gaps(const List *targets, const char *what)
 							  ((HtableRedoTarget *) lfirst(lc))->table_name, what, true);
 }
 
+List *
+htable_journal_finish_entry(HtableIncompleteCommit **entry, HtableJournalWriter write)
+{
+	HtableIncompleteCommit *kept = *entry;
+	List	   *rows = journal_rows_or_raise(kept);
+	ListCell   *lc;
+
+	if (why_commit_cannot_be_finished(kept) != NULL)
+		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, why_commit_cannot_be_finished(kept));
+	foreach(lc, tables_of_journal_entry(kept))
+		htable_fence_change(((HtableRedoTarget *) lfirst(lc))->serverid, ((HtableRedoTarget *) lfirst(lc))->table_name);
+	foreach(lc, rows)
+		check_role_may_write_row(kept, lfirst(lc));
+	/* TRUNCATE locks in the same order: its table, and then the entry. */
+	*entry = kept = read_entry_checking_privileges(kept->id, true);
+	rows = journal_rows_or_raise(kept);
+	/* A backup may begin while the rows are written, and then needs a gap of its own. */
+	log_gaps(tables_of_journal_entry(kept), "an incomplete commit was finished");
+	write(kept, rows);
+	log_gaps(tables_of_journal_entry(kept), "an incomplete commit was finished");
+	return rows;
+}
+
 Datum
 htable_commit_finish(PG_FUNCTION_ARGS)
 {
 	const HtableRedoEntry *redo;
 	HtableIncompleteCommit *kept;
 	List	   *rows;
-	ListCell   *lc;
 
 	PreventCommandIfReadOnly("htable_commit_finish()");
 	htable_refuse_if_read_only("htable_commit_finish()");
@@ -686,20 +744,8 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 		return (Datum) 0;
 	}
 	kept = read_entry_checking_privileges(PG_GETARG_INT64(0), false);
-	rows = journal_rows_or_raise(kept);
-	if (why_commit_cannot_be_finished(kept) != NULL)
-		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, why_commit_cannot_be_finished(kept));
-	foreach(lc, tables_of_journal_entry(kept))
-		htable_fence_change(((HtableRedoTarget *) lfirst(lc))->serverid, ((HtableRedoTarget *) lfirst(lc))->table_name);
-	foreach(lc, rows)
-		check_role_may_write_row(kept, lfirst(lc));
-	/* TRUNCATE locks in the same order: its table, and then the entry. */
-	kept = read_entry_checking_privileges(kept->id, true);
-	rows = journal_rows_or_raise(kept);
-	/* A backup may begin while the rows are written, and then needs a gap of its own. */
-	log_gaps(tables_of_journal_entry(kept), "an incomplete commit was finished");
-	htable_journal_write_missing_rows(kept, rows);
-	log_gaps(tables_of_journal_entry(kept), "an incomplete commit was finished");
+	refuse_if_needed_by_run(kept, "finish");
+	rows = htable_journal_finish_entry(&kept, htable_journal_write_missing_rows);
 	if (kept->is_finished)
 		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"",
 										 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
@@ -730,6 +776,7 @@ forget_commit(int64 id)
 	if (is_redo)
 		return htable_redo_forget(id);
 	kept = read_entry_checking_privileges(id, true);
+	refuse_if_needed_by_run(kept, "forget");
 	log_gaps(tables_of_journal_entry(kept), "an incomplete commit was given up");
 	htable_journal_remove(kept);
 	return true;

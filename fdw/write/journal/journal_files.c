@@ -298,6 +298,18 @@ log_incomplete_commit(int64 id, const rc_journal_entry *entry)
 							 errhint("See the view htable_incomplete_commits."));
 }
 
+static bool
+is_entry_of_run(FilePath path)
+{
+	uint8		header[RC_JOURNAL_HEADER_SIZE];
+	int			fd = open_journal_file(path, O_RDONLY);
+	bool		is_of_run = fd >= 0 && read(fd, header, sizeof(header)) == sizeof(header) &&
+		rc_journal_header_has_run(header);
+
+	close_preserving_errno(fd);
+	return is_of_run;
+}
+
 /*
  * Removes kept entries beyond the limits of number, size and age; finished entries go first.  Allocates with
  * malloc, so that it raises no error.
@@ -321,6 +333,8 @@ enforce_retention_limits(void)
 		bytes += file.st_size;
 		if (++entries <= MAX_INCOMPLETE_COMMITS && bytes <= MAX_INCOMPLETE_TOTAL_BYTES &&
 			(id >= 0 || time(NULL) - file.st_mtime < FINISHED_ENTRY_RETENTION_SECS))
+			continue;
+		if (id >= 0 && is_entry_of_run(path))
 			continue;
 		if (unlink(path.text) == 0 && id >= 0)
 			htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),

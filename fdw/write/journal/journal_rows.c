@@ -613,6 +613,20 @@ htable_journal_write_missing_rows(HtableIncompleteCommit *kept, List *rows)
 	htable_journal_update_or_finish(kept);
 }
 
+void
+htable_journal_write_doubtful_rows(HtableIncompleteCommit *kept, List *rows)
+{
+	List	   *doubtful = NIL;
+	ListCell   *lc;
+
+	foreach(lc, rows)
+	{
+		if (htable_journal_row_is_doubtful(lfirst(lc)))
+			doubtful = lappend(doubtful, lfirst(lc));
+	}
+	process_rows_table_by_table(doubtful, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {kept, true, ERROR});
+}
+
 AclMode
 htable_privilege_for_change(const rc_netrow *net)
 {

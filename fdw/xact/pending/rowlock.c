@@ -322,7 +322,8 @@ htable_errhint_for_conflict(bool is_of_counter)
 {
 	if (allowance.was_exceeded)
 		return errhint("The transaction has changed more rows than it can lock, so others have not waited for it. "
-					   "Change them in batches of 5000 rows, or raise \"htable_fdw.shared_row_locks\".");
+					   "Change them in batches, as CALL htable_in_batches() does, or raise "
+					   "\"htable_fdw.shared_row_locks\".");
 	if (is_of_counter)
 		return errhint("The transaction may succeed if it is run again. For a counter that other programs increment, "
 					   "give the foreign table the option write_mode 'through', so that HBase adds without conflicts.");

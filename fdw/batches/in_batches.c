@@ -1,0 +1,445 @@
+/*
+ * in_batches.c
+ *		CALL htable_in_batches(): an UPDATE or DELETE of any size, beside other writers.
+ *
+ * The first step runs only the plan below ModifyTable, and stores the keys of the rows that it finds.  Lists of keys,
+ * unlike ranges, serve every design of the key, and also a retry.  Then the whole statement runs for each batch.  COMMIT
+ * skips the rows that others have changed meanwhile, and their keys become a new batch.  So each key is in exactly one
+ * batch until its row is written, or no longer qualifies.
+ */
+#include "batches.h"
+#include "fdw/write/modify/change_common.h"
+#include "fdw/xact/redo/redo.h"
+
+#include "access/xlog.h"
+#include "catalog/pg_operator.h"
+#include "executor/spi.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "optimizer/plancat.h"
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+/* Rows of a batch.  More would save few waits, hold their locks longer, and leave more in doubt after a crash. */
+#define MAX_BATCH_ROWS		1000
+
+/* Bytes of a batch, by the planner's width of a row.  Far below this, the journal has rows and not only ranges. */
+#define MAX_BATCH_BYTES		(8 * 1024 * 1024)
+
+/* The call gives up after this many transactions in a row in which conflicts have prevented all changes. */
+#define MAX_FRUITLESS_TRANSACTIONS	1000
+
+typedef struct Call
+{
+	const char *statement;
+	bool		resumes;
+	HtableBatchTarget target;
+	HtableRun	run;
+	bool		has_created_run;
+	List	   *entries;		/* The IDs (int64 *) of the journal's entries that are to be settled. */
+	int64		batch;			/* Number of the current batch. */
+	bool		is_at_end;		/* No batch is left. */
+} Call;
+
+PG_FUNCTION_INFO_V1(htable_in_batches);
+
+/* Like htable_try_transaction.  After an error, the run has its former numbers of rows. */
+static ErrorData *
+try_step(void (*step) (void *), Call *call)
+{
+	HtableRun	before = call->run;
+	ErrorData  *error = htable_try_transaction(step, call);
+
+	if (error != NULL)
+	{
+		call->run.rows_changed = before.rows_changed;
+		call->run.rows_left = before.rows_left;
+	}
+	return error;
+}
+
+static void
+take_step(void (*step) (void *), Call *call)
+{
+	ErrorData  *error = try_step(step, call);
+
+	if (error != NULL)
+		ReThrowError(error);
+}
+
+/* ---- finding the rows ---- */
+
+/* Returns the keys of the rows that the plan finds, sorted.  A join may repeat some. */
+static Tuplesortstate *
+sort_keys_of_rows(const QueryDesc *desc)
+{
+	Tuplesortstate *sort = tuplesort_begin_datum(BYTEAOID, ByteaLessOperator, InvalidOid, false, work_mem, NULL,
+												 TUPLESORT_NONE);
+	const HtableModify *modify = castNode(ModifyTableState, desc->planstate)->resultRelInfo->ri_FdwState;
+	MemoryContext caller = MemoryContextSwitchTo(desc->estate->es_query_cxt);
+
+	for (;;)
+	{
+		TupleTableSlot *slot = ExecProcNode(outerPlanState(desc->planstate));
+		ItemPointer place;
+
+		if (TupIsNull(slot))
+			break;
+		place = (ItemPointer) DatumGetPointer(slot_getattr(slot, modify->change->place_attno, &(bool) {false}));
+		MemoryContextSwitchTo(GetPerTupleMemoryContext(desc->estate));
+		tuplesort_putdatum(sort, htable_bytes_datum(htable_rowstore_get(modify->change->store, place).key), false);
+		MemoryContextSwitchTo(desc->estate->es_query_cxt);
+		ResetPerTupleExprContext(desc->estate);
+	}
+	MemoryContextSwitchTo(caller);
+	tuplesort_performsort(sort);
+	return sort;
+}
+
+static void
+store_batches(HtableRun *run, Tuplesortstate *sort, int64 row_bytes)
+{
+	StringInfo	previous = makeStringInfo();
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw keys", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	List	   *keys = NIL;
+	int64		bytes = 0;
+	int64		nrows = 0;
+	Datum		next;
+
+	while (compat_tuplesort_next_datum(sort, &next))
+	{
+		rc_bytes	key = htable_bytes_of_bytea(next);
+
+		if (rc_bytes_equal(key, htable_bytes_view(previous->data, previous->len)))
+			continue;
+		resetStringInfo(previous);
+		appendBinaryStringInfo(previous, (const char *) key.data, (int) key.len);
+		keys = lappend(keys, DatumGetPointer(next));
+		bytes += row_bytes + (int64) key.len;
+		nrows++;
+		if (list_length(keys) < MAX_BATCH_ROWS && bytes < MAX_BATCH_BYTES)
+			continue;
+		htable_add_batch(run, keys, false);
+		MemoryContextReset(context);
+		keys = NIL;
+		bytes = 0;
+	}
+	htable_add_batch(run, keys, false);
+	htable_count_rows_of_run(run, 0, nrows);
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
+/* Describes the HBase table and this database.  A copy, a restored server and a promoted standby all differ in that. */
+static char *
+current_origin(const Call *call)
+{
+	return psprintf("%s " UINT64_FORMAT " %u %u " INT64_FORMAT, htable_hbase_table_of(call->target.relid),
+					GetSystemIdentifier(), MyDatabaseId, GetWALInsertionTimeLine(), htable_directory_copied_at());
+}
+
+static void
+begin_run(void *arg)
+{
+	Call	   *call = arg;
+	MemoryContext caller = CurrentMemoryContext;
+	QueryDesc  *desc;
+	Tuplesortstate *sort;
+
+	MemoryContextSwitchTo(CurTransactionContext);
+	/* The search locks no rows. */
+	htable_override_setting("htable_fdw.enable_recheck", "off");
+	desc = htable_start_allowed_change(call->statement, &call->target, true);
+	sort = sort_keys_of_rows(desc);
+	(void) htable_end_batch_statement(desc, false);
+	call->run = htable_create_run(call->target.relid, call->statement, current_origin(call));
+	store_batches(&call->run, sort, get_relation_data_width(call->target.relid, NULL));
+	tuplesort_end(sort);
+	MemoryContextSwitchTo(caller);
+}
+
+/* ---- resuming ---- */
+
+static char *
+how_to_give_up(const HtableRun *run)
+{
+	return psprintf("To give the run up: DELETE FROM %s WHERE id = " INT64_FORMAT,
+					quote_qualified_identifier(get_namespace_name(htable_extension_schema()), "htable_batch_runs"),
+					run->id);
+}
+
+/*
+ * Elsewhere the journal is missing, and HBase may have batches that the database lacks.  But htable_restore gives an
+ * exclusive table a new HBase table with exactly the database's transactions.
+ */
+static void
+refuse_run_of_other_origin(const Call *call, const HtableRun *run)
+{
+	const char *origin = current_origin(call);
+	bool		has_same_table = strncmp(run->origin, origin, strcspn(origin, " ") + 1) == 0;
+
+	if (strcmp(run->origin, origin) == 0 || (call->target.is_exclusive && !has_same_table))
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot resume a run that began in another database or HBase table"),
+			 errdetail("After a copy, a restore or a failover, rows that the run still lists may have been changed."),
+			 errhint("Change the remaining rows by a condition that excludes the changed ones. %s",
+					 how_to_give_up(run))));
+}
+
+/* Equal text cannot tell a resumption from the next day's job, so the caller must say which it is. */
+static void
+check_resumption(const Call *call, const HtableRun *run)
+{
+	if (call->resumes && run->id == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this statement has no unfinished run"),
+				 errdetail("It has changed all its rows or none, unless its run was given up, "
+						   "or belongs to another role or database.")));
+	if (!call->resumes && run->id != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this statement has an unfinished run"),
+				 errhint("To change its remaining rows, add resume => true. %s", how_to_give_up(run))));
+	if (call->resumes)
+		refuse_run_of_other_origin(call, run);
+}
+
+static void
+remove_entries(void *arg)
+{
+	Call	   *call = arg;
+	ListCell   *lc;
+
+	foreach(lc, call->entries)
+		htable_remove_entry_of_run(&call->target, *(int64 *) lfirst(lc));
+	call->entries = NIL;
+}
+
+static void
+settle_entries(void *arg)
+{
+	Call	   *call = arg;
+	ListCell   *lc;
+
+	foreach(lc, call->entries)
+		htable_settle_entry(&call->run, &call->target, *(int64 *) lfirst(lc));
+}
+
+static void
+check_statement(void *arg)
+{
+	Call	   *call = arg;
+
+	(void) htable_end_batch_statement(htable_start_allowed_change(call->statement, &call->target, false), false);
+}
+
+/* A DELETE can be repeated, so it always finds its rows anew, and a purge needs no operator. */
+static void
+find_unfinished_run(void *arg)
+{
+	Call	   *call = arg;
+	HtableRun	run = htable_find_run(call->target.relid, call->statement);
+
+	if (!call->target.is_deleted_from)
+		check_resumption(call, &run);
+	if (run.id == 0)
+		return;
+	call->entries = htable_journal_entries_of_run(&run);
+	if (call->target.is_deleted_from)
+	{
+		remove_entries(call);
+		htable_delete_run(&run);
+		return;
+	}
+	htable_count_rows_of_run(&run, 0, 0);
+	call->run = run;
+}
+
+/* ---- changing the rows ---- */
+
+static void
+keep_skipped_rows(void *arg, const List *keys)
+{
+	Call	   *call = arg;
+
+	PushActiveSnapshot(GetTransactionSnapshot());
+	htable_add_batch(&call->run, keys, false);
+	htable_count_rows_of_run(&call->run, -list_length(keys), list_length(keys));
+	PopActiveSnapshot();
+}
+
+static void
+change_next_batch(void *arg)
+{
+	Call	   *call = arg;
+	HtableBatch batch = htable_first_batch(&call->run, call->batch, false);
+	const PlannedStmt *plan;
+	QueryDesc  *desc;
+	int64		changed;
+
+	call->is_at_end = batch.nkeys == 0;
+	if (call->is_at_end)
+		return;
+	call->batch = batch.number;
+	htable_current_batch = (HtableCurrentBatch) {call->run.id,.keys = batch.keys,.nkeys = batch.nkeys};
+	desc = htable_start_allowed_change(call->statement, &call->target, false);
+	plan = desc->plannedstmt;
+	changed = htable_end_batch_statement(desc, true);
+	htable_refuse_if_input_was_changed(plan);
+	htable_count_rows_of_run(&call->run, changed, -batch.nkeys);
+	htable_delete_batch(&call->run, &batch);
+	if (call->target.is_exclusive)
+		return;
+	htable_current_batch.keep_skipped = keep_skipped_rows;
+	htable_current_batch.arg = call;
+}
+
+static bool
+is_worth_retrying(const ErrorData *error)
+{
+	return error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE || error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED;
+}
+
+static void
+change_all_batches(Call *call)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw batch", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	int			fruitless = 0;
+
+	while (!call->is_at_end)
+	{
+		int64		left = call->run.rows_left;
+		ErrorData  *error = try_step(change_next_batch, call);
+
+		fruitless = call->run.rows_left < left ? 0 : fruitless + 1;
+		if (error != NULL && (!is_worth_retrying(error) || fruitless > MAX_FRUITLESS_TRANSACTIONS))
+			ReThrowError(error);
+		if (!call->is_at_end && fruitless > MAX_FRUITLESS_TRANSACTIONS)
+			ereport(ERROR,
+					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					 errmsg("other programs change the remaining rows faster than they can be read and written")));
+		MemoryContextReset(context);
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
+/* ---- the end ---- */
+
+static void
+raise_if_rows_are_unknown(const Call *call)
+{
+	const HtableMapping *mapping = htable_mapping_make(call->target.relid);
+	int64		unknown = 0;
+
+	for (HtableBatch batch = htable_first_batch(&call->run, 0, true); batch.nkeys > 0;
+		 batch = htable_first_batch(&call->run, batch.number + 1, true))
+	{
+		StringInfo	keys = makeStringInfo();
+
+		for (int i = 0; i < batch.nkeys; i++)
+			appendStringInfo(keys, "%s%s", i > 0 ? ", " : "", htable_key_show(mapping, batch.keys[i]));
+		ereport(WARNING,
+				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+				 errmsg("it is not known whether an interrupted COMMIT has changed these rows"),
+				 errdetail("Keys: %s.", keys->data)));
+		unknown += batch.nkeys;
+	}
+	if (unknown > 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+				 errmsg("the outcome of the statement is unknown for %lld of its rows", (long long) unknown),
+				 errdetail("All others are changed. The warnings and the table htable_batch_keys have the keys."),
+				 errhint("%s. %s",
+						 call->target.is_exclusive ?
+						 "Give the run up, and then repair its entry in the view htable_incomplete_commits" :
+						 "Others have written these rows since, so correct them yourself",
+						 how_to_give_up(&call->run))));
+}
+
+static void
+give_up_run(void *call)
+{
+	htable_delete_run(&((Call *) call)->run);
+}
+
+/* Adds what the run has done, and how to go on.  The hint of 40003 would lead to an entry that the run settles itself. */
+static void
+rethrow_with_state_of_run(Call *call, ErrorData *error)
+{
+	bool		keeps_hint = error->hint != NULL && error->sqlerrcode != ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN;
+
+	if (call->run.id == 0)
+		ReThrowError(error);
+	if (error->sqlerrcode == ERRCODE_FEATURE_NOT_SUPPORTED && call->has_created_run && call->run.rows_changed == 0)
+	{
+		take_step(give_up_run, call);
+		ReThrowError(error);
+	}
+	error->hint = psprintf("%s%sThe run has changed " INT64_FORMAT " rows, and has " INT64_FORMAT " left. "
+						   "To continue, repeat the CALL with resume => true. %s",
+						   keeps_hint ? error->hint : "", keeps_hint ? " " : "", call->run.rows_changed,
+						   call->run.rows_left, how_to_give_up(&call->run));
+	ReThrowError(error);
+}
+
+static void
+work_on_run(void *arg)
+{
+	Call	   *call = arg;
+	MemoryContext caller = CurrentMemoryContext;
+
+	take_step(find_unfinished_run, call);
+	call->has_created_run = call->run.id == 0;
+	if (call->has_created_run)
+		take_step(begin_run, call);
+	PG_TRY();
+	{
+		if (call->entries != NIL)
+		{
+			take_step(settle_entries, call);
+			take_step(remove_entries, call);
+		}
+		change_all_batches(call);
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		FlushErrorState();
+		rethrow_with_state_of_run(call, error);
+	}
+	PG_END_TRY();
+
+	/* This commits with the CALL.  If that fails, a call without `resume` must not start again. */
+	PushActiveSnapshot(GetTransactionSnapshot());
+	htable_count_rows_of_run(&call->run, 0, 0);
+	raise_if_rows_are_unknown(call);
+	htable_delete_run(&call->run);
+	PopActiveSnapshot();
+}
+
+Datum
+htable_in_batches(PG_FUNCTION_ARGS)
+{
+	Call		call = {.resumes = !PG_ARGISNULL(1) && PG_GETARG_BOOL(1)};
+	TupleDesc	columns;
+
+	if (PG_ARGISNULL(0))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("argument \"statement\" must not be null")));
+	call.statement = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	PreventCommandIfReadOnly("htable_in_batches()");
+	htable_procedure_begin(fcinfo, "htable_in_batches");
+	take_step(check_statement, &call);
+	htable_run_alone(psprintf("%u %u %s", GetUserId(), call.target.relid, call.statement), work_on_run, &call);
+	SPI_finish();
+	(void) get_call_result_type(fcinfo, NULL, &columns);
+	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(columns), (Datum[]) {Int64GetDatum(call.run.rows_changed)},
+											 (bool[]) {false}));
+}

@@ -1,0 +1,192 @@
+/*
+ * runs.c
+ *		Keeps the unfinished runs in htable_batch_runs, and the keys that they have left in htable_batch_keys.
+ *
+ * Users can only read these tables and delete their own runs, so the statements here run as a superuser.  Whoever
+ * changes the keys of a run locks that first, as its deletion does.
+ */
+#include "batches.h"
+#include "fdw/write/journal/journal.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_authid.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+
+#define RUN_COLUMNS		9
+#define KEYS_TABLE		"htable_batch_keys"
+#define KEYS_COLUMNS	4
+
+#define MAX_PARAMETERS	5
+
+typedef struct Parameter
+{
+	Oid			type;			/* InvalidOid after the last one. */
+	Datum		value;
+} Parameter;
+
+#define PARAMETERS(...)	(const Parameter[]) {__VA_ARGS__, {InvalidOid}}
+#define BIGINT(value)	{INT8OID, Int64GetDatum(value)}
+
+/* Locks one of the tables, and returns its qualified name.  GRANT ALL would let a user's trigger run as a superuser. */
+static const char *
+lock_table(const char *name, int ncolumns)
+{
+	Relation	table = htable_require_extension_table(name, ncolumns, RowExclusiveLock);
+	const char *qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(table)), name);
+
+	for (int i = 0; table->trigdesc != NULL && i < table->trigdesc->numtriggers; i++)
+	{
+		if (!table->trigdesc->triggers[i].tgisinternal)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("table \"%s\" of extension \"htable_fdw\" has a trigger", name),
+					 errhint("Drop the trigger \"%s\".", table->trigdesc->triggers[i].tgname)));
+	}
+	table_close(table, NoLock);
+	return qualified;
+}
+
+#define RUNS	lock_table(HTABLE_BATCH_RUNS_TABLE, RUN_COLUMNS)
+#define KEYS	lock_table(KEYS_TABLE, KEYS_COLUMNS)
+
+/* Runs a statement, and returns the columns of its first row in the current memory context, or NULL if it has none. */
+static Datum *
+execute(const char *sql, const Parameter *parameters)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	int			level = htable_use_neutral_settings();
+	Oid			types[MAX_PARAMETERS];
+	Datum		values[MAX_PARAMETERS];
+	Datum	   *row = NULL;
+	int			n = 0;
+	Oid			role;
+	int			security;
+
+	for (; OidIsValid(parameters[n].type); n++)
+	{
+		types[n] = parameters[n].type;
+		values[n] = parameters[n].value;
+	}
+	GetUserIdAndSecContext(&role, &security);
+	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_RESTRICTED_OPERATION);
+	SPI_connect();
+	if (SPI_execute_with_args(sql, n, types, values, NULL, false, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", sql);
+	MemoryContextSwitchTo(caller);
+	if (SPI_tuptable != NULL && SPI_processed > 0)
+	{
+		TupleDesc	columns = SPI_tuptable->tupdesc;
+
+		row = palloc_array(Datum, columns->natts);
+		heap_deform_tuple(heap_copytuple(SPI_tuptable->vals[0]), columns, row, palloc_array(bool, columns->natts));
+	}
+	SPI_finish();
+	SetUserIdAndSecContext(role, security);
+	AtEOXact_GUC(false, level);
+	return row;
+}
+
+/* ---- runs ---- */
+
+HtableRun
+htable_find_run(Oid target, const char *statement)
+{
+	const Datum *row = execute(psprintf("SELECT id, rows_changed, rows_left,"
+										" (SELECT coalesce(max(batch), 0) FROM %s WHERE run = id), origin FROM %s"
+										" WHERE target = $1 AND statement = $2 AND caller = $3", KEYS, RUNS),
+							   PARAMETERS({OIDOID, ObjectIdGetDatum(target)}, {TEXTOID, CStringGetTextDatum(statement)},
+										  {OIDOID, ObjectIdGetDatum(GetUserId())}));
+
+	if (row == NULL)
+		return (HtableRun) {0};
+	return (HtableRun) {
+		DatumGetInt64(row[0]), DatumGetInt64(row[1]), DatumGetInt64(row[2]), DatumGetInt64(row[3]),
+		TextDatumGetCString(row[4])
+	};
+}
+
+HtableRun
+htable_create_run(Oid target, const char *statement, const char *origin)
+{
+	HtableRun	run = {(int64) U64FromFullTransactionId(GetTopFullTransactionId()),.origin = origin};
+
+	(void) execute(psprintf("INSERT INTO %s VALUES ($1, $2, $3, $4, now(), pg_backend_pid(), 0, 0, $5)", RUNS),
+				   PARAMETERS(BIGINT(run.id), {OIDOID, ObjectIdGetDatum(target)},
+							  {TEXTOID, CStringGetTextDatum(statement)}, {OIDOID, ObjectIdGetDatum(GetUserId())},
+							  {TEXTOID, CStringGetTextDatum(origin)}));
+	return run;
+}
+
+void
+htable_delete_run(const HtableRun *run)
+{
+	(void) lock_table(KEYS_TABLE, KEYS_COLUMNS);
+	(void) execute(psprintf("DELETE FROM %s WHERE id = $1", RUNS), PARAMETERS(BIGINT(run->id)));
+}
+
+void
+htable_count_rows_of_run(HtableRun *run, int64 changed, int64 left)
+{
+	const Datum *row = execute(psprintf("UPDATE %s SET rows_changed = rows_changed + $2, rows_left = rows_left + $3,"
+										" pid = pg_backend_pid() WHERE id = $1 RETURNING rows_changed, rows_left", RUNS),
+							   PARAMETERS(BIGINT(run->id), BIGINT(changed), BIGINT(left)));
+
+	if (row == NULL)
+	{
+		run->id = 0;
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("another session has given this run up"),
+				 errdetail("It has changed %lld rows.", (long long) run->rows_changed)));
+	}
+	run->rows_changed = DatumGetInt64(row[0]);
+	run->rows_left = DatumGetInt64(row[1]);
+}
+
+/* ---- batches ---- */
+
+void
+htable_add_batch(HtableRun *run, const List *keys, bool is_unknown)
+{
+	ArrayBuildState *array = initArrayResult(BYTEAOID, CurrentMemoryContext, false);
+	const ListCell *lc;
+
+	if (keys == NIL)
+		return;
+	foreach(lc, keys)
+		accumArrayResult(array, PointerGetDatum(lfirst(lc)), false, BYTEAOID, CurrentMemoryContext);
+	(void) execute(psprintf("INSERT INTO %s VALUES ($1, $2, $3, $4)", KEYS),
+				   PARAMETERS(BIGINT(run->id), BIGINT(++run->last_batch), {BOOLOID, BoolGetDatum(is_unknown)},
+							  {BYTEAARRAYOID, makeArrayResult(array, CurrentMemoryContext)}));
+}
+
+void
+htable_delete_batch(const HtableRun *run, const HtableBatch *batch)
+{
+	(void) execute(psprintf("DELETE FROM %s WHERE run = $1 AND batch = $2", KEYS),
+				   PARAMETERS(BIGINT(run->id), BIGINT(batch->number)));
+}
+
+HtableBatch
+htable_first_batch(const HtableRun *run, int64 from, bool is_unknown)
+{
+	const Datum *row = execute(psprintf("SELECT batch, row_keys FROM %s WHERE run = $1 AND batch >= $2"
+										" AND is_unknown = $3 ORDER BY batch LIMIT 1", KEYS),
+							   PARAMETERS(BIGINT(run->id), BIGINT(from), {BOOLOID, BoolGetDatum(is_unknown)}));
+	HtableBatch batch = {0};
+	Datum	   *keys;
+
+	if (row == NULL)
+		return batch;
+	batch.number = DatumGetInt64(row[0]);
+	deconstruct_array(DatumGetArrayTypeP(row[1]), BYTEAOID, -1, false, TYPALIGN_INT, &keys, NULL, &batch.nkeys);
+	batch.keys = palloc_array(rc_bytes, batch.nkeys);
+	for (int i = 0; i < batch.nkeys; i++)
+		batch.keys[i] = htable_bytes_of_bytea(keys[i]);
+	qsort(batch.keys, batch.nkeys, sizeof(rc_bytes), htable_bytes_order);
+	return batch;
+}
