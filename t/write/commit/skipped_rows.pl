@@ -1,0 +1,111 @@
+# skipped_rows.pl - a large COMMIT that meets a conflict after its first write writes all other rows, and journals the
+# keys that it has left.  The hint of each conflict names what helps.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../../lib";
+
+use HTableGate;
+use HTableNode;
+use HTableTest qw(put release_is_before);
+use HTableUnsent;
+use HTableUtils qw(outcome);
+use Test::More;
+
+use constant ROWS => 20_100;
+
+plan skip_all => 'the multi-row endpoint tests no conditions' if release_is_before('2.4.5');
+my $t = HTableTest->begin('skipped_rows', bare => 1);
+my $pg = HTableNode->new('app', HTableUnsent::SETTINGS);
+my $gate = HTableGate->for_sandbox;
+$gate->watch(qw(Multi Mutate ExecService));
+$t->make_server($pg->db, 'hbase');
+$t->make_server($pg->db, 'gated', hosts => $gate->hosts);
+my $table;
+
+sub declare
+{
+	my ($kind, $more_columns, $options) = @_;
+	$table = $t->table($kind);
+	$t->htool("create\t$table\td,VERSIONS=3",
+		$kind eq 'atomic' ? "load\t$table\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint" : ());
+	return $pg->run('SET client_min_messages = warning', map {
+		("DROP FOREIGN TABLE IF EXISTS $_->[0]", qq{CREATE FOREIGN TABLE $_->[0] (id text COLLATE "C", v text}
+			. ($more_columns // '') . ") SERVER $_->[1] OPTIONS (table_name '$table', family 'd', key 'id'"
+			. ($options // '') . ')')
+	} [qw(t gated)], [qw(seen hbase)]);
+}
+
+sub fill { return $pg->run('TRUNCATE seen', "INSERT INTO seen SELECT to_char(i, 'FM00000'), 'old'" . ($_[0] // '')
+	. " FROM generate_series(1, @{[ROWS]}) i") }
+
+# Runs SQL, whose writes contain 'new value'.  Before its first write, another program changes these rows.  If the
+# session writes $fatal_key, it crashes.  Returns the SQLSTATE and the message.
+sub beside_writer
+{
+	my ($sql, $keys, $time, $fatal_key) = @_;
+	my ($db, $has_written) = ($pg->session, 0);
+	return $gate->run($db, $sql, sub {
+		return if $_[3] !~ /new value/;
+		$t->htool(map { put($table, $_, 'd', 'v', 'theirs', $time) } @$keys) if !$has_written++;
+		return if !$fatal_key || $_[3] !~ /$fatal_key/;
+		$pg->crash($db->{pg_pid});
+		return 'request';
+	});
+}
+
+sub values_of { return outcome($pg->db, 'SELECT v, count(*) FROM seen GROUP BY 1') }
+
+# Returns the entry's items that are not written, and forgets it.
+sub missing
+{
+	my $items = outcome($pg->db, q{SELECT encode(row_key, 'escape'), encode(last_key, 'escape'), outcome}
+		. q{ FROM htable_incomplete_commits, htable_commit_rows(id) WHERE outcome <> 'written'});
+	$pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
+	return $items;
+}
+sub left_out { return join '; ', map { "$_,$_,not written" } @_ }
+
+my $update = q{UPDATE t SET v = 'new value' WHERE v || '' = 'old'};
+for my $kind (qw(plain atomic))
+{
+	declare($kind);
+	fill();
+	my @keys = qw(09000 15000 20100);
+	my ($state, $message) = beside_writer($update, \@keys);
+	like("$state $message", qr/^40003 .*Rows written: 20097\. .*: 3\..*htable_commit_rows.*htable_in_batches/s,
+		"$kind table: the error counts the rows that were left, and says how to list them");
+	is(values_of(), 'new value,20097; theirs,3', '... all others are written');
+	is(missing(), left_out(@keys), '... and the journal has exactly their keys');
+}
+
+$pg->run(q{UPDATE seen SET v = 'old'});
+like(join(' ', beside_writer($update, [qw(00001 05001)]), values_of(), missing()),
+	qr/^40001 .*HINT: .*CALL htable_in_batches.* old,20098; theirs,2 $/s,
+	'a conflict before the first write fails the whole COMMIT, and its hint names the call');
+
+declare('crashed');
+fill();
+beside_writer($update, ['09000'], undef, '20050');
+is(missing(), left_out('09000') . '; 20001,20100,unknown', 'the keys that were left survive a crash');
+
+declare('versions', q{, at bigint OPTIONS (column ':timestamp')}, q{, shape 'versions'});
+fill(', 1000');
+is((beside_writer($update, ['15000'], 1000))[0] . ' ' . values_of() . ' ' . missing(),
+	'40003 new value,20099; theirs,1 ' . left_out('15000'), 'single versions are skipped too');
+
+declare('inserted');
+my $insert = "INSERT INTO t SELECT to_char(i, 'FM00000'), 'new value' FROM generate_series(1, @{[ROWS]}) i";
+is((beside_writer($insert, ['15000']))[0] . ' ' . values_of() . ' ' . missing(),
+	'40003 new value,20099; theirs,1 ' . left_out('15000'), 'so is a key that another program has inserted');
+
+$pg->run(q{UPDATE seen SET v = 'old' WHERE id <= '00003'});
+like(join(' ', beside_writer("$update AND id <= '00003'", ['00002'])),
+	qr/^40003 .*HINT: .*Repeat the change of these alone.*htable_set_endpoint/s,
+	'the hint of a small COMMIT names a retry of the row, and the endpoint');
+is(outcome($pg->db, q{SELECT count(*) FROM seen WHERE v = 'old'}), 0, '... which is the only one left');
+
+$pg->finish;
+$t->finish;
+done_testing;
