@@ -131,7 +131,7 @@ sub with_trigger
 my $for_rows = 'TRIGGER acts AFTER UPDATE ON t FOR EACH ROW';
 is(with_trigger($for_rows, 'SELECT', 'UPDATE t SET n = 0'), 'SQLSTATE 0A000', 'a shared table may have no trigger');
 
-$db->do("SET search_path = moved, public; TRUNCATE t; INSERT INTO t $rows");
+$db->do("SET search_path = moved, public; DELETE FROM t; INSERT INTO t $rows");
 my $add = 'UPDATE t SET hits = hits + 1';
 is(with_trigger($for_rows, 'INSERT INTO audit VALUES (1)', $add) . ' ' . outcome($db, 'SELECT count(*) FROM audit'),
 	'2400 2400', 'the row trigger of a moved table fires once for each row');

@@ -51,7 +51,7 @@ my $index = $t->table('index');
 $t->htool("create\t$index\ta", put($index, 'xk1', 'a', 'q', 'v'));
 $db->do("CREATE FOREIGN TABLE by_x (x text OPTIONS (column ':key', length '1'), k text)"
 	. " SERVER hbase OPTIONS (table_name '$index', key 'x, k')");
-$db->do(q{ALTER FOREIGN TABLE rows OPTIONS (indexes 'by_x')});
+$db->do(q{ALTER FOREIGN TABLE rows OPTIONS (indexes 'by_x', partial_reads 'allow')});
 is(counted('NONE', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}), 1,
 	'who may read an index gets the rows that it lists');
 is(counted('tap_rights_alice', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}), 10, 'who may not scans the table');

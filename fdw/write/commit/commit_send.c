@@ -67,7 +67,7 @@ record_failed_batch_outcomes(Sending *sending)
 		htable_commit_report_add(part->apply, part->rows, true);
 	}
 	if (htable_journal_item_count() == 0)
-		htable_journal_add_batch(&commit->journal, commit->parts, commit->single_batch);
+		htable_journal_add_batch(&commit->journal, commit->parts);
 	htable_journal_set_batch_progress(&commit->journal, commit->parts, true);
 }
 
@@ -77,18 +77,19 @@ errhint_for_partial_write(const HtableCommit *commit, const ErrorData *reason)
 	const HtableApply *first = ((HtableCommitPart *) linitial(commit->shared))->apply;
 	bool		is_conflict = reason->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE;
 	bool		endpoint_would_help = list_length(commit->shared) == 1 && !htable_sender_may_join(first->sender);
+	const char *what_stays = commit->exclusive == NIL ? "What was written is not rolled back." :
+		"Exclusive tables are rolled back, but not what was written.";
 
-	if (!commit->single_batch)
-		return errhint("What was written is not rolled back. "
-					   "SELECT * FROM htable_last_commit() ends with the batch that has failed. "
-					   "The view htable_incomplete_commits keeps the key ranges that were written. "
-					   "Exclusive tables are rolled back.");
+	if (commit->journal.form == HTABLE_JOURNAL_RANGES)
+		return errhint("%s SELECT * FROM htable_last_commit() ends with the batch that has failed. "
+					   "The view htable_incomplete_commits keeps the key ranges that were written.", what_stays);
 	if (!is_conflict)
-		return errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() shows each row. "
-					   "The view htable_incomplete_commits keeps the transaction for htable_commit_finish().");
-	return errhint("What was written is not rolled back. For its entry in the view htable_incomplete_commits, "
+		return errhint("%s SELECT * FROM htable_last_commit() shows each row. "
+					   "The view htable_incomplete_commits keeps the transaction for htable_commit_finish().",
+					   what_stays);
+	return errhint("%s For the entry in the view htable_incomplete_commits, "
 				   "htable_commit_finish() writes the other rows, and returns those that have changed. "
-				   "Repeat the change of these alone.%s",
+				   "Repeat the change of these alone.%s", what_stays,
 				   endpoint_would_help ? " After htable_set_endpoint() with 'multirow', the rows of a region are "
 				   "written together or not at all." : "");
 }

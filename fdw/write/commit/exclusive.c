@@ -38,8 +38,7 @@ written_via_other_server_or_bulk(Oid serverid, const char *table_name)
 }
 
 const char *
-htable_why_cannot_write_exclusively(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix,
-									bool has_several_rows)
+htable_why_cannot_write_exclusively(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix)
 {
 	Oid			serverid = htable_session_server(connection);
 	const HtablePending *pending = htable_pending_find(serverid, table_name);
@@ -50,12 +49,8 @@ htable_why_cannot_write_exclusively(HtableConnection *connection, const char *ta
 		return "The transaction also writes an HBase table of this name through another foreign server, or in bulk.";
 	if (may_be_of_phoenix && htable_phoenix_definition(connection, table_name, NULL) != NULL)
 		return "Phoenix has the table, and its indexes replace timestamps.";
-
-	/*
-	 * With NEW_VERSION_BEHAVIOR, a delete marker hides only earlier writes, and so not a late duplicate.  Skip the RPCs
-	 * to the master for a single row: a conditional write would not stop its delayed INSERT either.
-	 */
-	if (has_several_rows && htable_has_new_version_behavior(connection, table_name, DESCRIBE_FAMILIES_TIMEOUT_MS))
+	/* With NEW_VERSION_BEHAVIOR, a delete marker hides only earlier writes, and so not a late duplicate. */
+	if (htable_has_new_version_behavior(connection, table_name, DESCRIBE_FAMILIES_TIMEOUT_MS))
 		return "A column family has NEW_VERSION_BEHAVIOR, which depends on the order of writes.";
 	return NULL;
 }

@@ -315,6 +315,7 @@ declare($db, ordered => hbase => $exclusive);
 like(explained('ordered'), qr/^transaction: .*NEW_VERSION_BEHAVIOR/,
 	'a family with NEW_VERSION_BEHAVIOR is an obstacle');
 like(join(' ', run(q{INSERT INTO t VALUES ('@c'), ('@d')})), qr/^ r+c+$/, '... also for COMMIT');
+like(join(' ', run(q{UPDATE t SET n = 1 WHERE k = '@c'})), qr/^ r+c$/, '... even of a single row');
 
 # ---- large transactions ----
 

@@ -37,7 +37,7 @@ sub declare
 	} [qw(t gated)], [qw(seen hbase)]);
 }
 
-sub fill { return $pg->run('TRUNCATE seen', "INSERT INTO seen SELECT to_char(i, 'FM00000'), 'old'" . ($_[0] // '')
+sub fill { return $pg->run("INSERT INTO seen SELECT to_char(i, 'FM00000'), 'old'" . ($_[0] // '')
 	. " FROM generate_series(1, @{[ROWS]}) i") }
 
 # Runs SQL, whose writes contain 'new value'.  Before its first write, another program changes these rows.  If the

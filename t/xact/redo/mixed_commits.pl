@@ -194,11 +194,31 @@ like($committer->errstr, qr/Rows written: 1, unknown: 1, not written: 10500\b.*E
 is(outcome($committer, 'SELECT outcome, count(*) FROM htable_last_commit() GROUP BY 1 ORDER BY 1'),
 	'not written,10500; unknown,1; written,1', '... nor does htable_last_commit');
 is(query($rows), '0,0', '... and none is');
-run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits', 'DELETE FROM credit WHERE id < 0');
+run(@recipe);
+is(query($rows), '10500,0', '... until the repair writes them');
+run(map { "DELETE FROM $_" } 'account WHERE id > 1000', 'credit WHERE id < 0', 'audit WHERE id < 0');
 $gate->run($committer, $large, sub { });
 commit_until($committer, { rpc => qr/the debit/ }, sub { $pg->crash($_[0]) });
 is(query($rows) . ' ' . query('SELECT count(*) FROM htable_incomplete_commits'), '10500,1 0',
 	'a crash after its commit record loses no moved row, and needs no repair');
+
+# ---- rows that go from a shared table to a moved one ----
+
+my $archive = 'BEGIN; INSERT INTO account SELECT id, 0, note FROM credit WHERE id > 20000;'
+	. q{ DELETE FROM credit WHERE id > 20000; INSERT INTO audit VALUES (-2, 'the audit')};
+my $places = 'SELECT (SELECT count(*) FROM account WHERE id > 20000) AS moved,'
+	. ' (SELECT count(*) FROM credit WHERE id > 20000)';
+run('INSERT INTO credit SELECT generate_series(20001, 26000)');
+$gate->run($committer = $pg->session, $archive, sub { });
+commit_until($committer, { rpc => qr/the audit/ }, sub { $pg->crash($_[0]) });
+is(query($places), '0,0', 'after a crash, archived rows can be in neither table');
+run(@recipe);
+is(query($places), '6000,0', '... but the journal has kept them, although they are more than one batch');
+
+run('DELETE FROM account WHERE id > 20000', 'DELETE FROM audit', 'ALTER SERVER hbase OPTIONS (DROP hosts)',
+	q{INSERT INTO credit SELECT generate_series(20001, 20070), repeat('x', 1000000)});
+is($pg->refusal("$archive; COMMIT") =~ s/ .*//sr . ' ' . query($places), '54000 0,70',
+	'if the journal cannot keep them, nothing is deleted');
 
 $standby->finish;
 $pg->finish;
