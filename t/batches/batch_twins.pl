@@ -136,9 +136,11 @@ my $add = 'UPDATE t SET hits = hits + 1';
 is(with_trigger($for_rows, 'INSERT INTO audit VALUES (1)', $add) . ' ' . outcome($db, 'SELECT count(*) FROM audit'),
 	'2400 2400', 'the row trigger of a moved table fires once for each row');
 is(with_trigger('TRIGGER acts AFTER UPDATE ON t', 'SELECT', $add), 'SQLSTATE 0A000', 'a statement trigger is refused');
+$db->do('CREATE TABLE relay (); CREATE CONSTRAINT TRIGGER late AFTER INSERT ON relay INITIALLY DEFERRED'
+	. q{ FOR EACH ROW EXECUTE FUNCTION shared.run_sql('DELETE FROM audit WHERE false')});
 my $reads_audit = 'UPDATE t SET hits = (SELECT count(*) FROM audit)';
 for ([ $for_rows, 'INSERT INTO audit VALUES (1)', $reads_audit ],
-	[ 'CONSTRAINT TRIGGER acts AFTER UPDATE ON t INITIALLY DEFERRED FOR EACH ROW', 'DELETE FROM audit', $reads_audit ],
+	[ $for_rows, 'INSERT INTO relay DEFAULT VALUES', $reads_audit ],
 	[ "$for_rows WHEN (NEW.id = -495)", 'UPDATE t SET hits = 50 WHERE (a, id) = (2, 1899)', $add ])
 {
 	is(with_trigger(@$_) . ' ' . outcome($db, 'SELECT max(hits), (SELECT count(*) FROM htable_batch_runs) FROM t'),

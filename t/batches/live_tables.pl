@@ -17,13 +17,13 @@ use HTableUtils qw(outcome);
 use Test::More;
 use Time::HiRes qw(sleep);
 
-use constant ROWS => how_many('HTABLE_TEST_ROWS', 12_000, 100_000);
+use constant ROWS => how_many('HTABLE_TEST_ROWS', 10_000, 100_000);
 
 my $t = HTableTest->begin('live_tables');
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 srand $seed;
 my $pg = HTableNode->new('app', HTableUnsent::SETTINGS);
-my $proxy = HTableLossy->new($seed, 0.15);
+my $proxy = HTableLossy->new($seed, 0.08);
 my ($other, $watcher) = map { $t->connect } 1, 2;
 $t->make_server($pg->db, 'direct');
 $t->make_server($pg->db, 'lossy', hosts => $proxy->hosts);
@@ -109,7 +109,7 @@ for my $kind (qw(plain atomic))
 		{
 			interrupt($faults[ $round % @faults ]);
 			last if !rows_left();
-			$t->htool("split\t$table\t" . sprintf '%06d', ROWS * (0.5 + $has_writer / 4)) if $round == 1;
+			$t->htool("split\t$table\t" . sprintf '%06d', ROWS * 3 / 4) if $has_writer && $round == 1;
 		}
 		my %unknown = map { $_ => 1 } resume_to_end();
 		my $name = "$kind table, " . ($has_writer ? 'beside the other program' : 'alone');

@@ -71,7 +71,7 @@ sub run
 	my $calls = '';
 	my ($state) = $gate->run($db, sql($sql), sub {
 		my ($method, undef, undef, $request) = @_;
-		return if $request =~ /may this be written/;
+		return if $request =~ /may this be written/ || ($method eq 'Multi' && $request !~ /\Q$key\E/);
 		$calls .= !is_write($method, $request) ? 'r' : $request =~ /Comparator|Filter/ ? 'c' : 'w';
 		return $before_write && $calls =~ /^r*[wc]$/ ? $before_write->() : undef;
 	});

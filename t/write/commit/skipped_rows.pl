@@ -40,14 +40,14 @@ sub declare
 sub fill { return $pg->run("INSERT INTO seen SELECT to_char(i, 'FM00000'), 'old'" . ($_[0] // '')
 	. " FROM generate_series(1, @{[ROWS]}) i") }
 
-# Runs SQL, whose writes contain 'new value'.  Before its first write, another program changes these rows.  If the
-# session writes $fatal_key, it crashes.  Returns the SQLSTATE and the message.
+# Runs SQL, whose writes contain 'new value' or a condition.  Before its first write, another program changes these
+# rows.  If the session writes $fatal_key, it crashes.  Returns the SQLSTATE and the message.
 sub beside_writer
 {
 	my ($sql, $keys, $time, $fatal_key) = @_;
 	my ($db, $has_written) = ($pg->session, 0);
 	return $gate->run($db, $sql, sub {
-		return if $_[3] !~ /new value/;
+		return if $_[3] !~ /new value|Comparator/ || $_[3] =~ /may this be written/ || $_[3] !~ /\d{5}/;
 		$t->htool(map { put($table, $_, 'd', 'v', 'theirs', $time) } @$keys) if !$has_written++;
 		return if !$fatal_key || $_[3] !~ /$fatal_key/;
 		$pg->crash($db->{pg_pid});
@@ -60,7 +60,7 @@ sub values_of { return outcome($pg->db, 'SELECT v, count(*) FROM seen GROUP BY 1
 # Returns the entry's items that are not written, and forgets it.
 sub missing
 {
-	my $items = outcome($pg->db, q{SELECT encode(row_key, 'escape'), encode(last_key, 'escape'), outcome}
+	my $items = outcome($pg->db, q{SELECT encode(row_key, 'escape'), encode(last_row_key, 'escape'), outcome}
 		. q{ FROM htable_incomplete_commits, htable_commit_rows(id) WHERE outcome <> 'written'});
 	$pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
 	return $items;
@@ -92,8 +92,8 @@ is(missing(), left_out('09000') . '; 20001,20100,unknown', 'the keys that were l
 
 declare('versions', q{, at bigint OPTIONS (column ':timestamp')}, q{, shape 'versions'});
 fill(', 1000');
-is((beside_writer($update, ['15000'], 1000))[0] . ' ' . values_of() . ' ' . missing(),
-	'40003 new value,20099; theirs,1 ' . left_out('15000'), 'single versions are skipped too');
+is((beside_writer(q{DELETE FROM t WHERE v || '' = 'old'}, ['15000'], 1000))[0] . ' ' . values_of() . ' ' . missing(),
+	'40003 theirs,1 ' . left_out('15000'), 'single versions are skipped too');
 
 declare('inserted');
 my $insert = "INSERT INTO t SELECT to_char(i, 'FM00000'), 'new value' FROM generate_series(1, @{[ROWS]}) i";

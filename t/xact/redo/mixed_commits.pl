@@ -208,7 +208,7 @@ my $archive = 'BEGIN; INSERT INTO account SELECT id, 0, note FROM credit WHERE i
 	. q{ DELETE FROM credit WHERE id > 20000; INSERT INTO audit VALUES (-2, 'the audit')};
 my $places = 'SELECT (SELECT count(*) FROM account WHERE id > 20000) AS moved,'
 	. ' (SELECT count(*) FROM credit WHERE id > 20000)';
-run('INSERT INTO credit SELECT generate_series(20001, 26000)');
+run(q{INSERT INTO credit SELECT generate_series(20001, 26000), 'mail'});
 $gate->run($committer = $pg->session, $archive, sub { });
 commit_until($committer, { rpc => qr/the audit/ }, sub { $pg->crash($_[0]) });
 is(query($places), '0,0', 'after a crash, archived rows can be in neither table');
