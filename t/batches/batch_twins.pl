@@ -119,12 +119,15 @@ is(call(q{UPDATE t SET n = nextval('numbers')}) . ' ' . outcome($db, 'SELECT cou
 
 $db->do(q{CREATE FUNCTION run_sql() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN EXECUTE TG_ARGV[0]; RETURN NEW; END'});
 
-# Calls the statement while the table has this trigger, which runs SQL.
+my $said;
+
+# Calls the statement while the table has this trigger, which runs SQL.  Keeps its error in $said.
 sub with_trigger
 {
 	my ($trigger, $action, $sql) = @_;
 	$db->do("CREATE $trigger EXECUTE FUNCTION shared.run_sql(" . $db->quote($action) . ')');
 	my $outcome = call($sql);
+	$said = $db->errstr;
 	$db->do('DROP TRIGGER acts ON t');
 	return $outcome;
 }
@@ -147,7 +150,7 @@ for ([ $for_rows, 'INSERT INTO audit VALUES (1)', $reads_audit ],
 		'SQLSTATE 0A000 1,0', "a trigger may not change the statement's input: $_->[1]");
 }
 with_trigger("$for_rows WHEN (NEW.a = 2)", 'DELETE FROM audit', "$add WHERE EXISTS (TABLE audit)");
-like($db->errstr, qr/"audit", which it reads.*has changed 1000 rows, and has 1400 left/s,
+like($said, qr/"audit", which it reads.*has changed 1000 rows, and has 1400 left/s,
 	'... and a refusal after the first batch says what was changed');
 $db->do('DELETE FROM htable_batch_runs');
 
