@@ -1075,3 +1075,25 @@ CREATE POLICY show ON htable_batch_keys FOR SELECT
   USING (EXISTS (SELECT FROM htable_batch_runs WHERE id = run AND pg_catalog.pg_has_role(caller, 'USAGE')));
 GRANT SELECT, DELETE ON htable_batch_runs TO PUBLIC;
 GRANT SELECT ON htable_batch_keys TO PUBLIC;
+
+--
+-- Monitoring
+--
+
+CREATE FUNCTION htable_statement_counters(
+  OUT pid integer, OUT query_start timestamptz, OUT tables text[], OUT rows_examined bigint, OUT rows_read bigint,
+  OUT rows_written bigint, OUT rows_to_write bigint, OUT step text, OUT step_done bigint, OUT step_total bigint,
+  OUT retrying_since timestamptz)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION htable_statement_counters() IS
+  'returns the counters of each session''s latest statement; called by the view htable_stat_activity';
+
+CREATE VIEW htable_stat_activity AS
+SELECT pid, datname, usename, application_name, query_start, tables, rows_examined, rows_read, rows_written,
+       rows_to_write, step, step_done, step_total, retrying_since, query
+FROM htable_statement_counters() JOIN pg_catalog.pg_stat_activity USING (pid, query_start)
+WHERE state OPERATOR(pg_catalog.=) 'active';
+GRANT SELECT ON htable_stat_activity TO PUBLIC;
+COMMENT ON VIEW htable_stat_activity IS 'shows what each running statement has read and written in HBase';

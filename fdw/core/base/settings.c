@@ -130,8 +130,8 @@ htable_settings_init(void)
 							NULL, &htable_shared_row_locks, DEFAULT_SHARED_ROW_LOCKS, 0, MAX_SHARED_ROW_LOCKS,
 							PGC_SUSET, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.track_calls", "Collects statistics about the RPCs to each region server.",
-							 "The view htable_stat_servers shows them.", &htable_track_calls, true, PGC_SUSET, 0,
-							 NULL, NULL, NULL);
+							 "htable_stat_servers and htable_stat_activity show them.", &htable_track_calls, true,
+							 PGC_SUSET, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("htable_fdw.log_min_duration", "Logs RPCs to HBase that take at least this long.",
 							"0 logs all RPCs, -1 none.", &htable_log_min_duration, -1, -1, INT_MAX, PGC_SUSET,
 							GUC_UNIT_MS, NULL, NULL, NULL);

@@ -15,7 +15,6 @@
 #include "miscadmin.h"
 #include "storage/proc.h"
 #include "storage/spin.h"
-#include "tcop/tcopprot.h"
 #include "utils/guc.h"
 
 typedef struct Account
@@ -128,17 +127,10 @@ htable_budget_raise(const char *table_name)
 /* ---- where statements begin ---- */
 
 void
-htable_budget_begin_statement(const PlannedStmt *plan, const char *sql)
+htable_budget_next_statement(void)
 {
-	static TimestampTz last_start = 0;
-	static int	last_location = 0;
-
-	/* A query string's statements have one start time.  Nested statements have another text, or no new location. */
-	if (likely(htable_examined_rows_limit < 0) || sql != debug_query_string ||
-		plan->stmt_location <= (last_start == GetCurrentStatementStartTimestamp() ? last_location : 0))
+	if (likely(htable_examined_rows_limit < 0))
 		return;
-	last_start = GetCurrentStatementStartTimestamp();
-	last_location = plan->stmt_location;
 	attach_account();
 	(void) update_account(-update_account(0, 0), 0);
 }

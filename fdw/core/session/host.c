@@ -11,6 +11,7 @@
  * for a millisecond to pass (sender.c).
  */
 #include "session.h"
+#include "fdw/core/base/progress.h"
 
 #include <limits.h>
 #include <unistd.h>
@@ -192,6 +193,8 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 		host->set_fd = fd;
 	}
 
+	if (unlikely(kind == RC_WAIT_BACKOFF))
+		htable_progress_count_retry();
 	n = WaitEventSetWait(host->set, timeout, events, lengthof(events), wait_events[kind]);
 	for (int i = 0; i < n; i++)
 	{
@@ -412,6 +415,7 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 
 	register_wait_event_names();
 	htable_activity_attach();
+	htable_progress_attach();
 	host->serverid = serverid;
 	host->context = context;
 	host->set_fd = -1;

@@ -7,6 +7,7 @@
  * callback must not wait.
  */
 #include "bulk_parts.h"
+#include "fdw/core/base/progress.h"
 #include "fdw/xact/replay/replay.h"
 
 #include "storage/ipc.h"
@@ -213,16 +214,6 @@ record_range_states_in_journal(const HtableStagedLoad *staging, bool has_outcome
 
 /* ---- handing over ---- */
 
-static void
-show_hfile_load_progress(const HtableStagedLoad *staging)
-{
-	char		text[NAMEDATALEN * 2];
-
-	snprintf(text, sizeof(text), "handing over %d/%d of %s", count_key_ranges_in_state(staging, RC_BULK_LOADED),
-			 staging->npieces, staging->load->table_name);
-	htable_show_in_process_title(text);
-}
-
 /*
  * Has the region servers load all staged HFiles, and writes files again where a split, flush or lost response requires
  * it.
@@ -241,7 +232,8 @@ have_servers_load_hfiles(HtableStagedLoad *staging)
 		htable_session_set_deadline(staging->storage->connection);
 		do
 		{
-			show_hfile_load_progress(staging);
+			htable_bulk_report_step(staging, "handing over", count_key_ranges_in_state(staging, RC_BULK_LOADED),
+									staging->npieces);
 			htable_bulk_check_interrupts();
 		} while ((status = rc_bulkload_load_staged_files(staging->files, staging->pieces, staging->npieces,
 														 &err)) == RC_INTERRUPTED);
@@ -395,7 +387,7 @@ remove_staged_files(BulkCommit *commit, int timeout_ms)
 		}
 		close_staged_files(staging);
 	}
-	htable_show_in_process_title(NULL);
+	htable_progress_report(NULL, 0, 0);
 }
 
 static void
@@ -458,6 +450,7 @@ htable_bulk_load_staged_files(void)
 		if (staging->njournal_ranges > 0)
 			htable_journal_save_current_entry();
 		have_servers_load_hfiles(staging);
+		htable_progress_count_rows(htable_text_bytes(staging->load->table_name), 0, 0, staging->nrows);
 		record_range_states_in_journal(staging, true);
 		htable_sizes_forget(staging->connection, staging->load->table_name);
 		if (staging->observer_state != NULL)
@@ -502,6 +495,7 @@ htable_bulk_stage_loads(List *loads)
 	}
 	if (filled == NIL)
 		return false;
+	htable_pending_show_rows_to_write();
 	stage_hfiles_of_all_loads(filled, false);
 	return true;
 }
@@ -563,6 +557,7 @@ htable_bulk_add_row(HtablePendingBulkLoad *load, const HtableBulkRow *row)
 	if (unlikely(load->sequence == 0))
 		stage_and_load_hfiles_now(load, true);
 	htable_bulk_write_row_to_temp_file(load, row);
+	htable_progress_count_buffered_row();
 }
 
 void
@@ -575,6 +570,7 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	htable_session_has_written();
 	htable_table_lock(table_name, true);
 	htable_redo_before_write(table_name, (rc_bytes) {0});
+	htable_progress_expect_writes(table_name);
 	if (htable_temp_length(load->rows) > 0)
 		stage_and_load_hfiles_now(load, false);
 	htable_discard_bulk_load(load);

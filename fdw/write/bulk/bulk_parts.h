@@ -95,9 +95,6 @@ extern void htable_bulk_check_interrupts(void);
 /* Returns the next record, valid until the next call, or NULL at the end.  Checks for interrupts. */
 extern const bytea *htable_bulk_read_next_record(HtableBulkReader *reader);
 
-/* Returns the percentage of the file that has been read. */
-extern int	htable_bulk_percent_read(const HtableBulkReader *reader);
-
 /* Returns the row key of a record.  The result points into the record or into `buffer`. */
 extern rc_bytes htable_bulk_record_row_key(const bytea *record, StringInfo buffer);
 
@@ -131,6 +128,7 @@ typedef struct HtableStagedLoad
 	int64		now;			/* the load's timestamp in ms, for cells without an explicit one */
 	rc_bulk_region_files *pieces;		/* staged key ranges, in key order */
 	int			npieces;
+	uint64		nrows;			/* distinct row keys in the staged files */
 	rc_bytes   *journal_keys;	/* first and last row key of each range as first staged, for the commit journal */
 	int			njournal_ranges;
 	int			first_journal_item; /* journal item number of the load's first range */
@@ -150,6 +148,9 @@ htable_bulk_raise_unless_ok(const HtableStagedLoad *staging, rc_status status, c
 
 /* Returns the staged key range (one region's HFiles) that contains a row key of the load. */
 extern rc_bulk_region_files *htable_bulk_key_range_of_row(const HtableStagedLoad *staging, rc_bytes key);
+
+/* Calls htable_progress_report with the table's name after `phase`. */
+extern void htable_bulk_report_step(const HtableStagedLoad *staging, const char *phase, int64 done, int64 total);
 
 typedef struct HtableBulkSort HtableBulkSort;
 

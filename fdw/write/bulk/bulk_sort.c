@@ -3,12 +3,13 @@
  *		Sorts the rows of a bulk load by row key, and returns the merged cells of each key.
  */
 #include "bulk_parts.h"
+#include "fdw/core/base/progress.h"
 
 #include "catalog/pg_operator.h"
 #include "catalog/pg_type.h"
 
-/* Number of records between two updates of the process title. */
-#define RECORDS_PER_PROGRESS_UPDATE	50000
+/* Number of records between two reports of the progress. */
+#define RECORDS_PER_PROGRESS_UPDATE	10000
 
 /* Lower bound of the memory limit for the changes of one row key; it applies if maintenance_work_mem is smaller. */
 #define ROW_MEMORY_LIMIT_FLOOR_BYTES	(64 * 1024 * 1024)
@@ -37,13 +38,13 @@ htable_bulk_key_range_of_row(const HtableStagedLoad *staging, rc_bytes key)
 	return &staging->pieces[piece_index];
 }
 
-static void
-show_sort_progress(const HtableBulkSort *sort, const char *phase, int percent)
+void
+htable_bulk_report_step(const HtableStagedLoad *staging, const char *phase, int64 done, int64 total)
 {
-	char		text[NAMEDATALEN * 2];
+	char		step[HTABLE_PROGRESS_STEP_BYTES];
 
-	snprintf(text, sizeof(text), "%s %d%% of %s", phase, percent, sort->staging->load->table_name);
-	htable_show_in_process_title(text);
+	snprintf(step, sizeof(step), "%s %s", phase, staging->load->table_name);
+	htable_progress_report(step, done, total);
 }
 
 static void
@@ -51,8 +52,9 @@ fetch_next_record(HtableBulkSort *sort)
 {
 	Datum		record;
 
-	if (sort->done++ % RECORDS_PER_PROGRESS_UPDATE == 0)
-		show_sort_progress(sort, sort->phase, (int) (sort->done * 100 / (sort->count + 1)));
+	if (sort->done % RECORDS_PER_PROGRESS_UPDATE == 0 || sort->done == sort->count)
+		htable_bulk_report_step(sort->staging, sort->phase, sort->done, sort->count);
+	sort->done++;
 	if (unlikely(INTERRUPTS_PENDING_CONDITION()))
 		htable_bulk_check_interrupts();
 	sort->next_record = compat_tuplesort_next_datum(sort->sort, &record) ? (bytea *) DatumGetPointer(record) : NULL;
@@ -77,11 +79,12 @@ htable_bulk_sort_rows(const HtableStagedLoad *staging, rc_bulk_state state, cons
 		if (staging->npieces > 0 &&
 			htable_bulk_key_range_of_row(staging, htable_bulk_record_row_key(record, &sort->keys[0]))->state != state)
 			continue;
-		if (sort->count++ % RECORDS_PER_PROGRESS_UPDATE == 0)
-			show_sort_progress(sort, "sorting", htable_bulk_percent_read(reader));
+		if (sort->count % RECORDS_PER_PROGRESS_UPDATE == 0)
+			htable_bulk_report_step(staging, "sorting", sort->count, staging->load->sequence);
+		sort->count++;
 		tuplesort_putdatum(sort->sort, PointerGetDatum(record), false);
 	}
-	show_sort_progress(sort, "sorting", 100);
+	htable_bulk_report_step(staging, "sorting", sort->count, sort->count);
 	tuplesort_performsort(sort->sort);
 	fetch_next_record(sort);
 	return sort;

@@ -175,6 +175,8 @@ write_row_to_hfiles(HFileWritingPass *stage, rc_bytes key, const HtableBulkChang
 		finish_hfiles_of_key_range(stage);
 	if (stage->first_row.len == 0)
 		begin_hfiles_of_key_range(stage, key, restaged_piece);
+	if (restaged_piece == NULL)
+		staging->nrows++;
 	caller = MemoryContextSwitchTo(stage->piece_context);
 	omits = can_omit_delete_markers(stage, key, cells);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
