@@ -1097,3 +1097,105 @@ FROM htable_statement_counters() JOIN pg_catalog.pg_stat_activity USING (pid, qu
 WHERE state OPERATOR(pg_catalog.=) 'active';
 GRANT SELECT ON htable_stat_activity TO PUBLIC;
 COMMENT ON VIEW htable_stat_activity IS 'shows what each running statement has read and written in HBase';
+
+CREATE FUNCTION htable_stat_servers_2_1(
+  OUT server_name text, OUT host text, OUT port integer, OUT connections bigint, OUT connects bigint,
+  OUT calls bigint, OUT retries bigint, OUT errors bigint, OUT rows_read bigint, OUT rows_written bigint,
+  OUT bytes_sent bigint, OUT bytes_received bigint, OUT connect_ms bigint, OUT scan_ms bigint,
+  OUT get_ms bigint, OUT write_ms bigint, OUT other_ms bigint, OUT last_error text, OUT last_error_at timestamptz,
+  OUT rows_examined bigint, OUT given_up_at timestamptz, OUT failing_since timestamptz)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION htable_stat_servers_2_1() IS
+  'adds when an RPC last failed without a retry, and since when RPCs have failed; called by the view htable_alerts';
+
+CREATE FUNCTION htable_backup_health(OUT log_bytes bigint, OUT obstacle text, OUT fence text, OUT renewal_error text)
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE;
+REVOKE ALL ON FUNCTION htable_backup_health() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION htable_backup_health() TO pg_monitor;
+COMMENT ON FUNCTION htable_backup_health() IS
+  'checks the newest backup in bounded time; called by the view htable_alerts';
+
+-- Each operator matches one of pg_catalog exactly, so none of the extension's schema can take its place.
+CREATE VIEW htable_alerts (alert, subject, cause, remedy) WITH (security_invoker) AS
+-- This part comes first, so that pg_locks is hardly newer than the snapshot.  A standby lacks the primary's locks.
+SELECT 'unfinished run', pg_catalog.format('run %s on %s', id, target),
+       pg_catalog.format('A call of htable_in_batches has stopped after %s changed rows.', rows_changed),
+       pg_catalog.format('As role %s, run CALL htable_in_batches(%L, resume => true); '
+                         'or give it up by DELETE FROM htable_batch_runs WHERE id = %s;', caller, statement, id)
+FROM htable_batch_runs AS run
+WHERE NOT pg_catalog.pg_is_in_recovery()
+  AND NOT EXISTS (SELECT FROM pg_catalog.pg_locks WHERE pid = run.pid AND locktype = 'advisory' AND objsubid = 21
+                                                    AND granted)
+UNION ALL
+-- Retries for a few seconds are normal when a region opens or moves.
+SELECT 'failed RPCs', pg_catalog.format('%s:%s of server %s', host, port, server_name), last_error,
+       'Check the log of that HBase server, and the statements that fail.'
+FROM htable_stat_servers_2_1()
+WHERE pg_catalog.statement_timestamp() - given_up_at < '2 minutes'
+   OR (pg_catalog.statement_timestamp() - last_error_at < '2 minutes' AND last_error_at - failing_since > '30 seconds')
+UNION ALL
+SELECT 'retrying statement', pg_catalog.format('process %s', pid),
+       pg_catalog.format('It has been retrying since %s: %s', retrying_since, query),
+       'Check that ZooKeeper and HBase are reachable, and that all regions are open.'
+FROM htable_stat_activity
+WHERE datname = pg_catalog.current_database() AND pg_catalog.statement_timestamp() - retrying_since > '30 seconds'
+UNION ALL
+SELECT 'partial commit', pg_catalog.format('commit %s of %s', id, tables),
+       coalesce(obstacle, 'Only some of its rows may be in HBase.'),
+       pg_catalog.format('Inspect htable_commit_rows(%1$s). Then call htable_commit_finish(%1$s), '
+                         'or repair the rows and call htable_commit_forget(%1$s).', id)
+FROM htable_incomplete_commits
+WHERE attempts IS NULL OR obstacle IS NOT NULL
+UNION ALL
+SELECT 'unsent commit', pg_catalog.format('commit %s of %s', id, tables),
+       coalesce(last_error, 'No worker has tried to send it.'),
+       pg_catalog.format('Remove the cause, and call htable_commit_finish(%s). Do not repeat the transaction.', id)
+FROM htable_incomplete_commits
+WHERE attempts IS NOT NULL AND obstacle IS NULL AND age > '5 minutes'
+UNION ALL
+-- The table keeps its size after VACUUM, so a young transaction is not to blame.
+SELECT 'old snapshot',
+       CASE WHEN slot_name IS NOT NULL THEN pg_catalog.format('replication slot %s', slot_name)
+            WHEN prepared_gid IS NOT NULL THEN pg_catalog.format('prepared transaction %s', prepared_gid)
+            ELSE pg_catalog.format('process %s', pid) END,
+       pg_catalog.format('It keeps old versions of rows in htable_undo, which has %s.',
+                         pg_catalog.pg_size_pretty(bytes)),
+       'End that transaction, or let the slot advance.'
+FROM htable_mvcc
+WHERE bytes > pg_catalog.pg_size_bytes('1 GB') AND oldest_xid IS NOT NULL
+  AND (xact_start IS NULL OR pg_catalog.statement_timestamp() - xact_start > '5 minutes')
+UNION ALL
+SELECT alert, pg_catalog.format('database %s', pg_catalog.current_database()), cause, remedy
+FROM htable_backup_health(), LATERAL (VALUES
+  ('no backup', obstacle, 'Remove the cause, and call htable_backup with your usual ttl.'),
+  ('failed renewal', renewal_error,
+   'Remove the cause, whose details are in the server log, and call htable_backup with your usual ttl.'),
+  ('fence', fence,
+   'Call htable_restore, on a standby after its promotion. '
+   'Call htable_backup_take_over instead only if the original is stopped and has no later COMMIT.'),
+  ('large log',
+   CASE WHEN log_bytes > pg_catalog.pg_size_bytes('10 GB')
+        THEN pg_catalog.format('Table htable_backup.log has %s.', pg_catalog.pg_size_pretty(log_bytes)) END,
+   'Call htable_backup twice, which trims the log, and run VACUUM FULL htable_backup.log while writers can wait.')
+) AS backups (alert, cause, remedy)
+WHERE cause IS NOT NULL
+UNION ALL
+SELECT 'failed rows', pg_catalog.format('mirror %s', local_table), last_error,
+       'As its owner, correct what htable_mirror_errors lists, and call htable_mirror_retry.'
+FROM htable_mirrors
+WHERE state = 'incomplete'
+UNION ALL
+-- Brief lags and locks are normal.
+SELECT 'stalled mirror', pg_catalog.format('mirror %s', local_table),
+       pg_catalog.concat_ws(E'\n', pg_catalog.format('Its state is "%s".', state), last_error, warning),
+       CASE state WHEN 'stopped' THEN 'Check htable_fdw.mirror_database, max_worker_processes and the server log.'
+                  WHEN 'blocked' THEN 'End the transaction that locks its tables or rows.'
+                  ELSE 'Remove the cause, and the mirror catches up. If you no longer need it, call htable_mirror_end.'
+       END
+FROM htable_mirrors
+WHERE state <> 'incomplete' AND (state IN ('stopped', 'failed') OR warning IS NOT NULL OR delay > '1 minute');
+GRANT SELECT ON htable_alerts TO pg_monitor;
+COMMENT ON VIEW htable_alerts IS 'lists what an operator must act on, with the cause and the remedy';

@@ -488,12 +488,23 @@ htable_raise(const HtableConnection *connection, const char *table_name, const r
 	htable_host_raise(err, connection->options->server_name, table_name);
 }
 
+static TimestampTz gives_up_at = 0;
+
+void
+htable_session_give_up_at(TimestampTz time)
+{
+	gives_up_at = time;
+	htable_session_renew_deadlines();
+}
+
 /* ms of the client's clock after which the statement is gone; 0: no such time. */
 static int64
 statement_deadline(HtableConnection *connection)
 {
 	long		left;
 
+	if (unlikely(gives_up_at != 0))
+		return htable_session_now(connection) + TimestampDifferenceMilliseconds(GetCurrentTimestamp(), gives_up_at);
 	if (!get_timeout_active(STATEMENT_TIMEOUT))
 		return 0;
 	left = TimestampDifferenceMilliseconds(GetCurrentTimestamp(),

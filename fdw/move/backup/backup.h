@@ -130,13 +130,14 @@ typedef struct HtableBackupSurvey
 	const char *log_fault;		/* Why no part of the log can be trusted, or NULL. */
 	int64		log_bytes;
 	bool		has_own_xids;	/* This is the original of the events, or a physical copy of it. */
+	bool		skips_closed_servers;	/* Snapshots count as present on a server that the role cannot use. */
 } HtableBackupSurvey;
 
 /* Sets only `backups` and `changes`. */
 extern HtableBackupSurvey *htable_backup_group_events(const List *events);
 
-/* Reads the whole log, and verifies it. */
-extern HtableBackupSurvey *htable_backup_survey(Relation base, Snapshot snapshot);
+/* Reads the whole log, and verifies it.  A log of more than `max_log_bytes` is taken to be whole instead. */
+extern HtableBackupSurvey *htable_backup_survey(Relation base, Snapshot snapshot, int64 max_log_bytes);
 
 static inline bool
 htable_backup_is_complete(const HtableBackup *backup)

@@ -134,21 +134,28 @@ survey_record(const HtableLogRecord *record, void *arg)
 }
 
 HtableBackupSurvey *
-htable_backup_survey(Relation base, Snapshot snapshot)
+htable_backup_survey(Relation base, Snapshot snapshot, int64 max_log_bytes)
 {
 	const List *events = htable_backup_events(base, snapshot);
 	HtableBackupIdentity identity = htable_identity_read(htable_identity_of_events(events));
 	HtableBackupSurvey *survey = htable_backup_group_events(events);
 	Relation	log;
+	ListCell   *lc;
 
 	survey->has_own_xids = identity.system == GetSystemIdentifier() && identity.database == MyDatabaseId &&
 		identity.relation == RelationGetRelid(base);
 	survey->tables = htable_backup_tables(true);
 	if ((log = htable_backup_try_open(HTABLE_BACKUP_LOG, AccessShareLock, &survey->log_fault)) == NULL)
 		return survey;
-	htable_log_scan(log, snapshot, true, survey_record, survey);
 	survey->log_bytes = DatumGetInt64(DirectFunctionCall1(pg_total_relation_size,
 														  ObjectIdGetDatum(RelationGetRelid(log))));
+	if (survey->log_bytes <= max_log_bytes)
+		htable_log_scan(log, snapshot, true, survey_record, survey);
+	else
+	{
+		foreach(lc, survey->backups)
+			((HtableBackup *) lfirst(lc))->is_in_log = true;
+	}
 	table_close(log, NoLock);
 	return survey;
 }
@@ -255,6 +262,17 @@ apply_changes(const HtableBackupSurvey *survey, HtableBackupTable *table)
 		table->doubt = describe_gap(table, gap != NULL ? gap : attempt);
 }
 
+static bool
+snapshot_is_missing(const HtableBackupSurvey *survey, const HtableBackupTable *table)
+{
+	bool		may_ask = compat_foreign_server_aclcheck(table->serverid, GetUserId(), ACL_USAGE) == ACLCHECK_OK &&
+		htable_has_user_mapping(table->serverid, GetUserId());
+
+	if (!may_ask && survey->skips_closed_servers)
+		return false;
+	return !htable_snapshot_exists(htable_backup_connect(table->serverid), table->snapshot);
+}
+
 static void
 plan_table(const HtableBackupSurvey *survey, const List *sources, HtableBackupTable *table)
 {
@@ -266,7 +284,7 @@ plan_table(const HtableBackupSurvey *survey, const List *sources, HtableBackupTa
 		table->snapshot = htable_backup_snapshot_of(table->source = list_nth(sources, i), table->cluster, table->name);
 	if (table->snapshot == NULL)
 		table->doubt = psprintf("HBase table \"%s\" is not in the backup.", name);
-	else if (!htable_snapshot_exists(htable_backup_connect(table->serverid), table->snapshot))
+	else if (snapshot_is_missing(survey, table))
 		table->doubt = psprintf("Snapshot \"%s\" of HBase table \"%s\" does not exist.", table->snapshot, name);
 	if (table->doubt != NULL)
 	{
@@ -382,7 +400,7 @@ htable_backups(PG_FUNCTION_ARGS)
 	if (base == NULL)
 		return (Datum) 0;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
-	survey = htable_backup_survey(base, snapshot);
+	survey = htable_backup_survey(base, snapshot, PG_INT64_MAX);
 	UnregisterSnapshot(snapshot);
 	table_close(base, NoLock);
 	fence = htable_why_database_is_fenced(true);

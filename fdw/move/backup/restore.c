@@ -187,7 +187,7 @@ plan_restore(Restore *restore)
 		LockRelationOid(lfirst_oid(lc), AccessExclusiveLock);
 	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
 	restore->snapshot = RegisterSnapshot(GetLatestSnapshot());
-	survey = htable_backup_survey(base, restore->snapshot);
+	survey = htable_backup_survey(base, restore->snapshot, PG_INT64_MAX);
 	table_close(base, NoLock);
 	restore->tables = survey->tables;
 	backup = choose_backup(restore, survey);

@@ -10,7 +10,9 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "storage/spin.h"
 
 /* A nightly schedule comes first. */
 #define MAX_BACKUP_AGE			(25 * USECS_PER_HOUR)
@@ -22,7 +24,81 @@
 #define SESSION_POLL_MS			60000
 #define DATABASE_POLL_MS		200
 
+/* The time that a renewal gets to close a gap, before htable_alerts reports the gap. */
+#define GAP_PATIENCE_MS			(5 * 60 * 1000)
+
+/* Databases whose failures are kept.  A further one takes the place of the oldest. */
+#define MAX_FAILED_DATABASES	128
+
+typedef struct RenewalFailures
+{
+	slock_t		mutex;
+	HtableRenewalFailure entries[MAX_FAILED_DATABASES];
+} RenewalFailures;
+
 static bool is_ordered = false;
+static RenewalFailures *failures = NULL;
+
+/* ---- failures ---- */
+
+static void
+init_failures(void *memory)
+{
+	memset(memory, 0, sizeof(RenewalFailures));
+	SpinLockInit(&((RenewalFailures *) memory)->mutex);
+}
+
+static void
+attach_failures(void)
+{
+	if (failures == NULL)
+		failures = compat_shared_segment("htable_fdw renewals", sizeof(RenewalFailures), init_failures);
+}
+
+/* Returns the entry of this database, or else the oldest.  The caller holds the mutex. */
+static HtableRenewalFailure *
+own_or_oldest_failure(void)
+{
+	HtableRenewalFailure *oldest = failures->entries;
+
+	for (int i = 0; i < MAX_FAILED_DATABASES; i++)
+	{
+		if (failures->entries[i].database == MyDatabaseId)
+			return &failures->entries[i];
+		if (failures->entries[i].time < oldest->time)
+			oldest = &failures->entries[i];
+	}
+	return oldest;
+}
+
+void
+htable_renewal_record_failure(const char *message)
+{
+	HtableRenewalFailure failure = {MyDatabaseId, GetCurrentTimestamp()};
+
+	if (failures == NULL)
+		return;
+	memcpy(failure.message, message, pg_mbcliplen(message, (int) strlen(message), sizeof(failure.message) - 1));
+	SpinLockAcquire(&failures->mutex);
+	*own_or_oldest_failure() = failure;
+	SpinLockRelease(&failures->mutex);
+}
+
+HtableRenewalFailure
+htable_renewal_last_failure(void)
+{
+	HtableRenewalFailure failure = {0};
+
+	attach_failures();
+	if (failures == NULL)
+		return failure;
+	SpinLockAcquire(&failures->mutex);
+	failure = *own_or_oldest_failure();
+	SpinLockRelease(&failures->mutex);
+	return failure.database == MyDatabaseId ? failure : (HtableRenewalFailure) {0};
+}
+
+/* ---- when a renewal is due ---- */
 
 bool
 htable_backup_has_kind(const char *name, const char *kind)
@@ -87,10 +163,29 @@ htable_backup_is_due(void)
 
 	if (base == NULL)
 		return false;
+	attach_failures();
 	is_due = events_call_for_renewal(htable_backup_events(base, NULL));
 	table_close(base, AccessShareLock);
 	return is_due && htable_why_base_is_fenced(false) == NULL;
 }
+
+bool
+htable_renewal_is_closing_gap(const List *events)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	const ListCell *lc;
+
+	foreach(lc, events)
+	{
+		const HtableBackupEvent *event = lfirst(lc);
+
+		if (needs_renewal(event) && !TimestampDifferenceExceeds(event->logged_at, now, GAP_PATIENCE_MS))
+			return htable_backup_is_due();
+	}
+	return false;
+}
+
+/* ---- starting the worker ---- */
 
 /* A race, or another database in the same place, causes at most a needless look. */
 static struct HtableRenewalLook *
@@ -133,9 +228,11 @@ htable_renewal_start_if_ordered(void)
 	if (likely(!is_ordered))
 		return;
 	is_ordered = false;
-	if (!htable_start_finisher("htable_renewal_main", MyDatabaseId, 1, NULL))
-		htable_report_in_cleanup(WARNING, errmsg("could not start the renewal of the HBase tables' backup"),
-								 errdetail("That needs one of \"max_worker_processes\", and none is free."));
+	if (htable_start_finisher("htable_renewal_main", MyDatabaseId, 1, NULL))
+		return;
+	htable_renewal_record_failure("none of \"max_worker_processes\" is free");
+	htable_report_in_cleanup(WARNING, errmsg("could not start the renewal of the HBase tables' backup"),
+							 errdetail("That needs one of \"max_worker_processes\", and none is free."));
 }
 
 void
