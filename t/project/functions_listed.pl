@@ -74,7 +74,7 @@ SQL
 $pg->finish;
 push @{ $objects{ $_->[0] }{ $_->[1] } }, $_->[2] // () for @$rows;
 
-same_names([keys %entries, $internal =~ /^- `(\w+)\(/mg], [keys %objects], 'all functions and views');
+same_names([keys %entries, $internal =~ /`(\w+)\(\)`/g], [keys %objects], 'all functions and views');
 my %uncommented = map { $_->[0] => 1 } grep { !$_->[3] } @$rows;
 is(join(', ', sort keys %uncommented), '', 'each has a comment, which is its description');
 for my $name (grep { $objects{$_} } sort keys %entries)

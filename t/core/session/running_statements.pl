@@ -74,7 +74,8 @@ sub at_each_rpc
 	return @rows;
 }
 
-declare($_, 'hbase') for qw(one two);
+declare('one', 'hbase');
+declare('two', 'hbase', q{parallel_workers '2'});
 $db->do(insert($_, ROWS)) for qw(one two);
 $db->do('ANALYZE one, two');
 my $filtered = q{(SELECT count(*) FROM one WHERE v = 'none') AS one (n)};
