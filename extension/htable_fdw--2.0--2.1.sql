@@ -137,7 +137,8 @@ FROM htable_backup_health(), LATERAL (VALUES
   ('large log',
    CASE WHEN log_bytes > pg_catalog.pg_size_bytes('10 GB')
         THEN pg_catalog.format('Table htable_backup.log has %s.', pg_catalog.pg_size_pretty(log_bytes)) END,
-   'Call htable_backup twice, which trims the log, and run VACUUM FULL htable_backup.log while writers can wait.')
+   'The log reaches back to the last two called backups until they expire, so call htable_backup daily. '
+   'VACUUM FULL htable_backup.log then returns the space, and blocks writers meanwhile.')
 ) AS backups (alert, cause, remedy)
 WHERE cause IS NOT NULL
 UNION ALL

@@ -88,6 +88,10 @@ subtest 'a healthy server' => sub {
 	ok(scalar monitor($pg)->selectrow_array($statistics), 'the statistics show the region server');
 	like(said($pg->session, 'SET ROLE visitor; TABLE htable_alerts'), qr/^42501/, 'other roles are refused');
 
+	said($pg->session, $_) for qq{SELECT htable_create_table('hbase', '${\ $app->name('item')}', '"d"')},
+		'SET statement_timeout = 100; SELECT pg_sleep(1) FROM item';
+	is(raised(), '', "nor do a caller's mistake and a canceled query");
+
 	my $migration = $pg->session;
 	$migration->do('BEGIN; ALTER FOREIGN TABLE item ADD x int');
 	is(raised(), '', 'a locked table does not block the view');
@@ -108,6 +112,8 @@ subtest 'runs in batches' => sub {
 		'a run that nobody works on says how to resume it');
 	$runner->do('SELECT pg_advisory_lock(21), pg_advisory_lock(21, 21)');
 	like(raised(), qr/\Aunfinished run/, "... also if its session holds an application's advisory lock");
+	my $view = $pg->value(q{SELECT pg_get_viewdef('htable_alerts')});
+	is($pg->value($view =~ s/objsubid = \K21/2/r), undef, '... but not if that is of the class of runs');
 
 	my $standby = $pg->sibling("pg_basebackup -D data --no-sync --checkpoint=fast -R -h $pg->{home}",
 		HTableBackup::SETTINGS);
@@ -266,8 +272,8 @@ subtest 'mirrors' => sub {
 	$node->finish;
 };
 
-my $view = $app->{keeper}->selectrow_array(q{SELECT pg_get_viewdef('htable_alerts')});
-my @defined = sort(uniq($view =~ /(?:SELECT |VALUES \(|\), \()'([\w ]+)'::text/g));
+my $definition = $app->{keeper}->selectrow_array(q{SELECT pg_get_viewdef('htable_alerts')});
+my @defined = sort(uniq($definition =~ /(?:SELECT |VALUES \(|\), \()'([\w ]+)'::text/g));
 is_deeply([ sort keys %was_raised ], \@defined, 'each alert of the view has been raised');
 is_deeply([ sort map { /`([^`]+)`/g } $sections{Alerts} =~ /^\| (`[^|]+) \|/mg ], \@defined, '... and is on the page');
 

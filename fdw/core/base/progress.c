@@ -204,7 +204,7 @@ htable_progress_set_rows_to_write(int64 rows)
 	unlock_progress();
 }
 
-/* Parallel workers never change rows_to_write, so it can be read without the lock. */
+/* No parallel worker is running, so the count can be read without the lock. */
 void
 htable_progress_end_transaction(void)
 {

@@ -68,12 +68,13 @@ check_newest_backup(BackupHealth *health, Relation base)
 		health->obstacle = htable_backup_plan(survey, newest);
 }
 
-/* For htable_attempt.  The rollback releases the locks, and restores lock_timeout. */
+/* For htable_attempt.  The rollback releases the locks, and restores lock_timeout; the caller ends the deadline. */
 static bool
 check_backups(void *arg)
 {
 	BackupHealth *health = arg;
 
+	htable_session_give_up_at(TimestampTzPlusMilliseconds(GetCurrentTimestamp(), HBASE_TIMEOUT_MS));
 	htable_override_setting("lock_timeout", LOCK_TIMEOUT);
 	health->fence = htable_why_database_is_fenced(true);
 	if (htable_backup_base_exists() || htable_backup_marked_relations() != NIL)
@@ -103,7 +104,6 @@ htable_backup_health(PG_FUNCTION_ARGS)
 	ErrorData  *error;
 	TupleDesc	columns;
 
-	htable_session_give_up_at(TimestampTzPlusMilliseconds(GetCurrentTimestamp(), HBASE_TIMEOUT_MS));
 	error = htable_attempt(check_backups, &health, true);
 	htable_session_give_up_at(0);
 	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)

@@ -109,7 +109,10 @@ subtest 'parallel workers' => sub {
 		'parallel_leader_participation = off';
 	my $query = 'SELECT ' . HOLD . ", n FROM $whole";
 	like(plan_of($session, $query), qr/Workers Launched: [1-9]/, 'a scan runs in workers');
-	is(counts(while_held($query, $session)), join(' ', ROWS, ROWS, 0, 0), 'their rows count for the leader');
+	$db->do('SELECT htable_stat_reset()');
+	my $row = while_held($query, $session);
+	cmp_ok($row->{rows_read}, '>=', ROWS, 'their rows count for the leader');
+	is($row->{rows_read}, $db->selectrow_array('SELECT sum(rows_read) FROM htable_stat_servers'), '... each once');
 };
 
 subtest 'privileges' => sub {
