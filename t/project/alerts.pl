@@ -187,7 +187,8 @@ subtest 'a log of a million rows' => sub {
 	is(raised(), '', 'it raises nothing');
 	my $ms = poll_ms(5);
 	cmp_ok($ms, '<', 1000, sprintf 'a new session gets the answer within a second (%d ms)', $ms);
-	like(raised('10 GB' => '50 MB'), qr/\Alarge log \| database app \| .* has \d+ MB/, 'beyond its threshold, it shows');
+	like(raised('10 GB' => '50 MB'), qr/\Alarge log \| database app \| .* has \d+ MB/,
+		'beyond its threshold, it shows');
 };
 
 subtest 'an unreachable cluster' => sub {
@@ -206,7 +207,8 @@ subtest 'failed RPCs' => sub {
 	};
 	$declare->('misdeclared', 'hbase', 'absent');
 	$pg->refusal('TABLE misdeclared');
-	like(raised(), qr/\Afailed RPCs \| \S+ of server hbase \| .*absent.*\z/, 'an RPC that is not retried shows at once');
+	like(raised(), qr/\Afailed RPCs \| \S+ of server hbase \| .*absent.*\z/,
+		'an RPC that is not retried shows at once');
 	$pg->run('SELECT htable_stat_reset()');
 	is(raised(), '', '... until the statistics are reset');
 
