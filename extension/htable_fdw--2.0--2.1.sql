@@ -14,7 +14,7 @@ CREATE PROCEDURE htable_in_batches(statement text, resume boolean DEFAULT false,
 AS 'MODULE_PATHNAME'
 LANGUAGE C;
 COMMENT ON PROCEDURE htable_in_batches(text, boolean, bigint) IS
-  'runs an UPDATE or DELETE in many transactions beside other writers, and changes each row once';
+  'runs an UPDATE or DELETE in many transactions, and changes each row once';
 
 CREATE TABLE htable_batch_runs (
   id bigint PRIMARY KEY, target regclass NOT NULL, statement text NOT NULL, caller regrole NOT NULL,
@@ -107,12 +107,13 @@ SELECT 'retrying statement', pg_catalog.format('process %s', pid),
 FROM htable_stat_activity
 WHERE datname = pg_catalog.current_database() AND pg_catalog.statement_timestamp() - retrying_since > '30 seconds'
 UNION ALL
+-- A run settles its own entries.
 SELECT 'partial commit', pg_catalog.format('commit %s of %s', id, tables),
        coalesce(obstacle, 'Only some of its rows may be in HBase.'),
        pg_catalog.format('Inspect htable_commit_rows(%1$s). Then call htable_commit_finish(%1$s), '
                          'or repair the rows and call htable_commit_forget(%1$s).', id)
 FROM htable_incomplete_commits
-WHERE attempts IS NULL OR obstacle IS NOT NULL
+WHERE (attempts IS NULL AND obstacle IS NULL) OR obstacle !~ 'htable_in_batches'
 UNION ALL
 SELECT 'unsent commit', pg_catalog.format('commit %s of %s', id, tables),
        coalesce(last_error, 'No worker has tried to send it.'),

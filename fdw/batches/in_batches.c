@@ -147,6 +147,7 @@ begin_run(void *arg)
 	QueryDesc  *desc;
 	Tuplesortstate *sort;
 
+	htable_progress_report("finding rows", 0, 0);
 	MemoryContextSwitchTo(CurTransactionContext);
 	/* The search locks no rows. */
 	htable_override_setting("htable_fdw.enable_recheck", "off");
@@ -314,8 +315,10 @@ change_all_batches(Call *call)
 	while (!call->is_at_end)
 	{
 		int64		left = call->run.rows_left;
-		ErrorData  *error = try_step(change_next_batch, call);
+		ErrorData  *error;
 
+		htable_progress_report("changing rows", call->run.rows_changed, call->run.rows_changed + left);
+		error = try_step(change_next_batch, call);
 		fruitless = call->run.rows_left < left ? 0 : fruitless + 1;
 		if (error != NULL && (!is_worth_retrying(error) || fruitless > MAX_FRUITLESS_TRANSACTIONS))
 			ReThrowError(error);
@@ -438,6 +441,7 @@ htable_in_batches(PG_FUNCTION_ARGS)
 	htable_procedure_begin(fcinfo, "htable_in_batches");
 	take_step(check_statement, &call);
 	htable_run_alone(psprintf("%u %u %s", GetUserId(), call.target.relid, call.statement), work_on_run, &call);
+	htable_progress_report(NULL, 0, 0);
 	SPI_finish();
 	(void) get_call_result_type(fcinfo, NULL, &columns);
 	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(columns), (Datum[]) {Int64GetDatum(call.run.rows_changed)},

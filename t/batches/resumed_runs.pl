@@ -69,7 +69,7 @@ $holder->do('BEGIN; UPDATE t SET n = n WHERE id = 1500');
 $caller->do(call_of($add), { pg_async => PG_ASYNC });
 eventually(sub { $pg->value("SELECT pg_blocking_pids($caller->{pg_pid}) <> '{}'") });
 is(outcome($pg->db, call_of($add, 1)), 'SQLSTATE 55006', 'one session at a time works on a run');
-is($pg->value("SELECT format('%s of %s', progress_done, progress_total) FROM htable_stat_activity"
+is($pg->value("SELECT format('%s of %s', step_done, step_total) FROM htable_stat_activity"
 	. " WHERE pid = $caller->{pg_pid}"), '1000 of 2500', 'htable_stat_activity shows its progress');
 my $alerts = q{SELECT count(*) FROM htable_alerts a WHERE a::text ~ 'htable_in_batches'};
 is($pg->value($alerts), 0, '... and it raises no alert');
@@ -120,8 +120,10 @@ for my $lost (qw(request answer))
 	crash_in($marked, $lost);
 	like($pg->value('SELECT obstacle FROM htable_incomplete_commits'), qr/htable_in_batches/,
 		"after a crash with a lost $lost, the journal has the batch");
+	is(outcome($pg->db, q{SELECT alert FROM htable_alerts WHERE alert ~ 'run|commit'}), 'unfinished run',
+		'... which raises no alert of its own');
 	is(state_of($pg->db, "SELECT htable_commit_$_(id) FROM htable_incomplete_commits"), '55000',
-		"... and keeps it from htable_commit_$_") for qw(forget finish);
+		"... and is kept from htable_commit_$_") for qw(forget finish);
 	$n++;
 	is(outcome($pg->db, call_of($marked, 1)) . ' ' . counts() . ' ' . $pg->value($entries), "1400 $n,1400 0",
 		'... so that resuming changes each row once');

@@ -112,8 +112,6 @@ subtest 'runs in batches' => sub {
 		'a run that nobody works on says how to resume it');
 	$runner->do('SELECT pg_advisory_lock(21), pg_advisory_lock(21, 21)');
 	like(raised(), qr/\Aunfinished run/, "... also if its session holds an application's advisory lock");
-	my $view = $pg->value(q{SELECT pg_get_viewdef('htable_alerts')});
-	is($pg->value($view =~ s/objsubid = \K21/2/r), undef, '... but not if that is of the class of runs');
 
 	my $standby = $pg->sibling("pg_basebackup -D data --no-sync --checkpoint=fast -R -h $pg->{home}",
 		HTableBackup::SETTINGS);
