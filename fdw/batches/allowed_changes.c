@@ -10,6 +10,8 @@
 #include "fdw/ddl/foreign_keys/foreign_keys.h"
 #include "fdw/write/modify/modify.h"
 
+#include "access/table.h"
+#include "access/tableam.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "miscadmin.h"
@@ -17,6 +19,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
+#include "pgstat.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
@@ -42,6 +45,10 @@ refuse_function_that_may_read(Oid function, void *unused)
 	bool		is_allowed = form->provolatile == PROVOLATILE_IMMUTABLE || draws_number ||
 		(is_compiled && form->proparallel == PROPARALLEL_SAFE);
 
+	/* The catalog calls every aggregate IMMUTABLE, whatever its support functions do. */
+	if (form->prokind == PROKIND_AGGREGATE && !is_builtin)
+		htable_refuse_batches(psprintf("The aggregate %s is not built in, and so might read rows that earlier batches "
+									   "have changed.", format_procedure(function)));
 	ReleaseSysCache(tuple);
 	if (!is_allowed)
 		htable_refuse_batches(psprintf("The function %s is not IMMUTABLE, and so might read rows that earlier batches "
@@ -66,11 +73,11 @@ static void
 check_query(Query *query)
 {
 	const RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
+	bool		may_be_in_hbase = target->relkind == RELKIND_PARTITIONED_TABLE ||
+		htable_is_hbase_foreign_table(target->relid);
 	Query		conditions = *query;
 
-	if (target->relkind == RELKIND_PARTITIONED_TABLE)
-		htable_refuse_batches("Its table is partitioned. Name one partition in each call.");
-	if (query->commandType == CMD_INSERT || !htable_is_hbase_foreign_table(target->relid))
+	if (query->commandType == CMD_INSERT || !may_be_in_hbase)
 		htable_refuse_batches("It is not an UPDATE or DELETE of a foreign table in HBase.");
 	(void) check_expressions((Node *) query, NULL);
 	conditions.targetList = NIL;
@@ -180,8 +187,11 @@ htable_start_allowed_change(const char *statement, HtableBatchTarget *target, bo
 		set_columns_to_null(query);
 	desc = htable_start_batch_statement(query, statement);
 	state = castNode(ModifyTableState, desc->planstate);
-	if (state->mt_nrels != 1 || state->rootResultRelInfo != state->resultRelInfo)
-		htable_refuse_batches("Its table has children. Name one of them in each call, or write ONLY.");
+	/* The parent that htable_add_parent makes has a single partition. */
+	if (list_length(castNode(ModifyTable, state->ps.plan)->resultRelations) != 1 || state->mt_nrels != 1 ||
+		!htable_is_hbase_foreign_table(RelationGetRelid(state->resultRelInfo->ri_RelationDesc)))
+		htable_refuse_batches("Its plan does not change exactly one foreign table. Name one partition or child in "
+							  "each call, with ONLY.");
 	modify = state->resultRelInfo->ri_FdwState;
 	check_modification(modify);
 	if (OidIsValid(target->relid) && target->relid != modify->mapping->relid)
@@ -190,6 +200,8 @@ htable_start_allowed_change(const char *statement, HtableBatchTarget *target, bo
 	htable_current_batch.target = state->resultRelInfo->ri_RangeTableIndex;
 	check_other_tables(desc->plannedstmt, htable_current_batch.target, modify->mapping->table_name);
 	check_triggers(state->resultRelInfo->ri_RelationDesc, target);
+	if (state->rootResultRelInfo != state->resultRelInfo)
+		check_triggers(state->rootResultRelInfo->ri_RelationDesc, target);
 	return desc;
 }
 
@@ -218,14 +230,24 @@ writes_other_rows(Oid relid, int nkeys)
 	return false;
 }
 
+/* A cascade locks its table even if it finds no row.  The statistics show whether it has changed one. */
 static bool
-has_written_table(Oid relid)
+may_have_written_table(Oid relid)
 {
 	LOCKTAG		tag;
+	Relation	rel;
+	bool		is_unchanged;
 
+	if (htable_is_hbase_foreign_table(relid))
+		return writes_other_rows(relid, 0);
 	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
-	return htable_is_hbase_foreign_table(relid) ? writes_other_rows(relid, 0) :
-		compat_lock_is_held(&tag, RowExclusiveLock);
+	if (!compat_lock_is_held(&tag, RowExclusiveLock))
+		return false;
+	rel = table_open(relid, NoLock);
+	is_unchanged = rel->rd_tableam == GetHeapamTableAmRoutine() && pgstat_should_count_relation(rel) &&
+		rel->pgstat_info->trans == NULL;
+	table_close(rel, NoLock);
+	return !is_unchanged;
 }
 
 void
@@ -241,9 +263,10 @@ htable_refuse_if_input_was_changed(const PlannedStmt *plan)
 	foreach(lc, plan->rtable)
 	{
 		const RangeTblEntry *rte = lfirst(lc);
-		bool		is_input = rte->rtekind == RTE_RELATION && rte->relkind != RELKIND_VIEW && rte->relid != target;
+		bool		has_rows = rte->rtekind == RTE_RELATION && rte->relkind != RELKIND_VIEW &&
+			rte->relkind != RELKIND_PARTITIONED_TABLE;
 
-		if (is_input && has_written_table(rte->relid))
+		if (has_rows && rte->relid != target && may_have_written_table(rte->relid))
 			htable_refuse_batches(psprintf("A trigger or a foreign key changes the table \"%s\", which it reads.",
 										   get_rel_name(rte->relid)));
 	}

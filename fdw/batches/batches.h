@@ -28,6 +28,9 @@ extern ErrorData *htable_try_transaction(void (*work) (void *), void *arg);
 /* Runs `work` while this session holds the lock of this name.  Raises 55006 if another session does. */
 extern void htable_run_alone(const char *name, void (*work) (void *), void *arg);
 
+/* Ends what htable_procedure_begin has begun. */
+extern void htable_end_batches(void);
+
 /* Raises 0A000 for a statement whose batches would not do what the whole does. */
 extern void htable_refuse_batches(const char *detail) pg_attribute_noreturn();
 
@@ -51,8 +54,8 @@ typedef struct HtableBatchTarget
 } HtableBatchTarget;
 
 /*
- * Starts an UPDATE or DELETE, unless its batches could differ from the whole, and describes its table.  If target->relid
- * is set, it must be that one.  With `finds_only`, SET computes nothing.
+ * Starts an UPDATE or DELETE, unless its batches could differ from the whole, and describes its table.  If
+ * target->relid is set, it must be that one.  With `finds_only`, SET computes nothing.
  */
 extern QueryDesc *htable_start_allowed_change(const char *statement, HtableBatchTarget *target, bool finds_only);
 
@@ -92,7 +95,7 @@ extern void htable_count_rows_of_run(HtableRun *run, int64 changed, int64 left);
 extern void htable_add_batch(HtableRun *run, const List *keys, bool is_unknown);
 extern void htable_delete_batch(const HtableRun *run, const HtableBatch *batch);
 
-/* Returns the first batch from this number on, among the ordinary or the unknown ones; without keys if there is none. */
+/* Returns the first batch from this number on, among the ordinary or the unknown ones, or one without keys. */
 extern HtableBatch htable_first_batch(const HtableRun *run, int64 from, bool is_unknown);
 
 /* ---- interrupted_batches.c ---- */
@@ -106,7 +109,7 @@ extern List *htable_journal_entries_of_run(const HtableRun *run);
  */
 extern void htable_settle_entry(HtableRun *run, const HtableBatchTarget *target, int64 id);
 
-/* Removes an entry, unless an operator must repair the rows of other tables in it. */
-extern void htable_remove_entry_of_run(const HtableBatchTarget *target, int64 id);
+/* Removes an entry.  Returns false instead if an operator must repair the rows of other tables in it. */
+extern bool htable_remove_entry_of_run(const HtableBatchTarget *target, int64 id);
 
 #endif							/* HTABLE_BATCHES_H */

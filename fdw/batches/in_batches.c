@@ -3,17 +3,17 @@
  *		CALL htable_in_batches(): an UPDATE or DELETE of any size, beside other writers.
  *
  * The first step runs only the plan below ModifyTable, and stores the keys of the rows that it finds.  Lists of keys,
- * unlike ranges, serve every design of the key, and also a retry.  Then the whole statement runs for each batch.  COMMIT
- * skips the rows that others have changed meanwhile, and their keys become a new batch.  So each key is in exactly one
- * batch until its row is written, or no longer qualifies.
+ * unlike ranges, serve every design of the key, and also a retry.  Then the whole statement runs for each batch.
+ * COMMIT skips the rows that others have changed meanwhile, and their keys become a new batch.  So each key is in
+ * exactly one batch until its row is written, or no longer qualifies.
  */
 #include "batches.h"
+#include "fdw/write/journal/journal.h"
 #include "fdw/write/modify/change_common.h"
 #include "fdw/xact/redo/redo.h"
 
 #include "access/xlog.h"
 #include "catalog/pg_operator.h"
-#include "executor/spi.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "optimizer/plancat.h"
@@ -24,8 +24,11 @@
 /* Rows of a batch.  More would save few waits, hold their locks longer, and leave more in doubt after a crash. */
 #define MAX_BATCH_ROWS		1000
 
-/* Bytes of a batch, by the planner's width of a row.  Far below this, the journal has rows and not only ranges. */
+/* Bytes of a batch, by the planner's width of a row, and then by the changes of the batch before. */
 #define MAX_BATCH_BYTES		(8 * 1024 * 1024)
+
+/* Bytes of changes beyond which a batch is repeated with fewer rows, since the journal might not keep them. */
+#define MAX_JOURNALED_BYTES	(HTABLE_MAX_JOURNAL_ENTRY_BYTES / 2)
 
 /* The call gives up after this many transactions in a row in which conflicts have prevented all changes. */
 #define MAX_FRUITLESS_TRANSACTIONS	1000
@@ -39,6 +42,7 @@ typedef struct Call
 	bool		has_created_run;
 	List	   *entries;		/* The IDs (int64 *) of the journal's entries that are to be settled. */
 	int64		batch;			/* Number of the current batch. */
+	int			max_rows;		/* Further keys of a batch are put off. */
 	bool		is_at_end;		/* No batch is left. */
 } Call;
 
@@ -198,8 +202,9 @@ check_resumption(const Call *call, const HtableRun *run)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this statement has no unfinished run"),
-				 errdetail("It has changed all its rows or none, unless its run was given up, "
-						   "or belongs to another role or database.")));
+				 errdetail("A run belongs to the exact text of its statement, and to its role."),
+				 errhint("If htable_batch_runs lists no run of it, the statement is complete, has not begun, or was "
+						 "given up.")));
 	if (!call->resumes && run->id != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -216,8 +221,10 @@ remove_entries(void *arg)
 	ListCell   *lc;
 
 	foreach(lc, call->entries)
-		htable_remove_entry_of_run(&call->target, *(int64 *) lfirst(lc));
-	call->entries = NIL;
+	{
+		if (htable_remove_entry_of_run(&call->target, *(int64 *) lfirst(lc)))
+			call->entries = foreach_delete_current(call->entries, lc);
+	}
 }
 
 static void
@@ -238,7 +245,7 @@ check_statement(void *arg)
 	(void) htable_end_batch_statement(htable_start_allowed_change(call->statement, &call->target, false), false);
 }
 
-/* A DELETE can be repeated, so it always finds its rows anew, and a purge needs no operator. */
+/* A DELETE finds its rows anew, so that a purge needs no operator, unless its triggers have written shared tables. */
 static void
 find_unfinished_run(void *arg)
 {
@@ -251,8 +258,9 @@ find_unfinished_run(void *arg)
 		return;
 	call->entries = htable_journal_entries_of_run(&run);
 	if (call->target.is_deleted_from)
-	{
 		remove_entries(call);
+	if (call->target.is_deleted_from && call->entries == NIL)
+	{
 		htable_delete_run(&run);
 		return;
 	}
@@ -274,6 +282,29 @@ keep_skipped_rows(void *arg, const List *keys)
 }
 
 static void
+put_off_keys(Call *call, const HtableBatch *batch, int first)
+{
+	List	   *rest = NIL;
+
+	for (int i = first; i < batch->nkeys; i++)
+		rest = lappend(rest, DatumGetPointer(htable_bytes_datum(batch->keys[i])));
+	htable_add_batch(&call->run, rest, false);
+}
+
+/* The planner knows nothing of the new values, and only the average of the old ones. */
+static void
+adapt_batches_to_changes(Call *call, int nkeys)
+{
+	int64		bytes = htable_pending_bytes(&(Size) {0});
+	int64		fitting_rows = (int64) nkeys * MAX_BATCH_BYTES / (bytes + 1);
+
+	call->max_rows = (int) Min(Max(fitting_rows, 1), MAX_BATCH_ROWS);
+	if (bytes > MAX_JOURNALED_BYTES && nkeys > 1)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE), errmsg_internal("batch is too large for the journal")));
+}
+
+static void
 change_next_batch(void *arg)
 {
 	Call	   *call = arg;
@@ -281,20 +312,24 @@ change_next_batch(void *arg)
 	const PlannedStmt *plan;
 	QueryDesc  *desc;
 	int64		changed;
+	int			nkeys;
 
 	call->is_at_end = batch.nkeys == 0;
 	if (call->is_at_end)
 		return;
 	call->batch = batch.number;
-	htable_current_batch = (HtableCurrentBatch) {call->run.id,.keys = batch.keys,.nkeys = batch.nkeys};
+	nkeys = Min(batch.nkeys, call->max_rows);
+	htable_current_batch = (HtableCurrentBatch) {call->run.id,.keys = batch.keys,.nkeys = nkeys};
 	desc = htable_start_allowed_change(call->statement, &call->target, false);
 	plan = desc->plannedstmt;
 	changed = htable_end_batch_statement(desc, true);
 	htable_refuse_if_input_was_changed(plan);
-	htable_count_rows_of_run(&call->run, changed, -batch.nkeys);
+	htable_count_rows_of_run(&call->run, changed, -nkeys);
 	htable_delete_batch(&call->run, &batch);
+	put_off_keys(call, &batch, nkeys);
 	if (call->target.is_exclusive)
 		return;
+	adapt_batches_to_changes(call, nkeys);
 	htable_current_batch.keep_skipped = keep_skipped_rows;
 	htable_current_batch.arg = call;
 }
@@ -358,9 +393,9 @@ raise_if_rows_are_unknown(const Call *call)
 				 errmsg("the outcome of the statement is unknown for %lld of its rows", (long long) unknown),
 				 errdetail("All others are changed. The warnings and the table htable_batch_keys have the keys."),
 				 errhint("%s. %s",
-						 call->target.is_exclusive ?
+						 call->entries != NIL ?
 						 "Give the run up, and then repair its entry in the view htable_incomplete_commits" :
-						 "Others have written these rows since, so correct them yourself",
+						 "Check these rows, and correct them yourself",
 						 how_to_give_up(&call->run))));
 }
 
@@ -370,7 +405,7 @@ give_up_run(void *call)
 	htable_delete_run(&((Call *) call)->run);
 }
 
-/* Adds what the run has done, and how to go on.  The hint of 40003 would lead to an entry that the run settles itself. */
+/* Adds what the run has done, and how to go on.  The hint of 40003 would lead to an entry that the run settles. */
 static void
 rethrow_with_state_of_run(Call *call, ErrorData *error)
 {
@@ -431,7 +466,7 @@ work_on_run(void *arg)
 Datum
 htable_in_batches(PG_FUNCTION_ARGS)
 {
-	Call		call = {.resumes = !PG_ARGISNULL(1) && PG_GETARG_BOOL(1)};
+	Call		call = {.resumes = !PG_ARGISNULL(1) && PG_GETARG_BOOL(1),.max_rows = MAX_BATCH_ROWS};
 	TupleDesc	columns;
 
 	if (PG_ARGISNULL(0))
@@ -441,8 +476,7 @@ htable_in_batches(PG_FUNCTION_ARGS)
 	htable_procedure_begin(fcinfo, "htable_in_batches");
 	take_step(check_statement, &call);
 	htable_run_alone(psprintf("%u %u %s", GetUserId(), call.target.relid, call.statement), work_on_run, &call);
-	htable_progress_report(NULL, 0, 0);
-	SPI_finish();
+	htable_end_batches();
 	(void) get_call_result_type(fcinfo, NULL, &columns);
 	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(columns), (Datum[]) {Int64GetDatum(call.run.rows_changed)},
 											 (bool[]) {false}));

@@ -109,7 +109,7 @@ htable_settle_entry(HtableRun *run, const HtableBatchTarget *target, int64 id)
 	if ((batch = htable_first_batch(run, 0, false)).nkeys == 0)
 		return;
 	if (!is_for_operator)
-		rows = htable_journal_finish_entry(&kept, htable_journal_write_doubtful_rows);
+		rows = htable_journal_finish_entry(&kept, htable_journal_write_doubtful_rows, true);
 	fates = palloc0_array(KeyFate, batch.nkeys);
 	foreach(lc, rows)
 	{
@@ -128,11 +128,15 @@ htable_settle_entry(HtableRun *run, const HtableBatchTarget *target, int64 id)
 	htable_count_rows_of_run(run, list_length(keys[KEY_IS_DONE]), list_length(keys[KEY_IS_LEFT]) - batch.nkeys);
 }
 
-void
+bool
 htable_remove_entry_of_run(const HtableBatchTarget *target, int64 id)
 {
 	const HtableIncompleteCommit *kept = htable_journal_read_entry(id, true);
 
-	if (kept != NULL && !needs_operator(htable_journal_parse_rows(kept), target))
-		htable_journal_remove(kept);
+	if (kept == NULL)
+		return true;
+	if (needs_operator(htable_journal_parse_rows(kept), target))
+		return false;
+	htable_journal_remove(kept);
+	return true;
 }

@@ -92,14 +92,18 @@ execute(const char *sql, const Parameter *parameters)
 
 /* ---- runs ---- */
 
+/* A foreign table that is declared again keeps the runs of its HBase table. */
 HtableRun
 htable_find_run(Oid target, const char *statement)
 {
 	const Datum *row = execute(psprintf("SELECT id, rows_changed, rows_left,"
 										" (SELECT coalesce(max(batch), 0) FROM %s WHERE run = id), origin FROM %s"
-										" WHERE target = $1 AND statement = $2 AND caller = $3", KEYS, RUNS),
+										" WHERE statement = $2 AND caller = $3 AND (target = $1 OR"
+										" split_part(origin, ' ', 1) = $4 AND"
+										" NOT EXISTS (SELECT FROM pg_class WHERE oid = target))", KEYS, RUNS),
 							   PARAMETERS({OIDOID, ObjectIdGetDatum(target)}, {TEXTOID, CStringGetTextDatum(statement)},
-										  {OIDOID, ObjectIdGetDatum(GetUserId())}));
+										  {OIDOID, ObjectIdGetDatum(GetUserId())},
+										  {TEXTOID, CStringGetTextDatum(htable_hbase_table_of(target))}));
 
 	if (row == NULL)
 		return (HtableRun) {0};
@@ -132,7 +136,8 @@ void
 htable_count_rows_of_run(HtableRun *run, int64 changed, int64 left)
 {
 	const Datum *row = execute(psprintf("UPDATE %s SET rows_changed = rows_changed + $2, rows_left = rows_left + $3,"
-										" pid = pg_backend_pid() WHERE id = $1 RETURNING rows_changed, rows_left", RUNS),
+										" pid = pg_backend_pid() WHERE id = $1"
+										" RETURNING rows_changed, rows_left", RUNS),
 							   PARAMETERS(BIGINT(run->id), BIGINT(changed), BIGINT(left)));
 
 	if (row == NULL)

@@ -7,6 +7,7 @@
 #include "access/xact.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
+#include "executor/spi.h"
 #include "miscadmin.h"
 #include "tcop/tcopprot.h"
 #include "utils/snapmgr.h"
@@ -88,6 +89,16 @@ htable_run_alone(const char *name, void (*work) (void *), void *arg)
 		LockRelease(&tag, ExclusiveLock, true);
 	}
 	PG_END_TRY();
+}
+
+void
+htable_end_batches(void)
+{
+	htable_progress_report(NULL, 0, 0);
+	/* A procedure that has made the call goes on at the session's isolation level. */
+	if (XactIsoLevel != DefaultXactIsoLevel)
+		SPI_commit();
+	SPI_finish();
 }
 
 /* ---- the statement ---- */

@@ -16,20 +16,22 @@ srand($ENV{HTABLE_TEST_SEED} // 1);
 $db->do('SET client_min_messages = warning');
 
 my $rows = 'SELECT i % 5 - 2 AS a, i - 500 AS id, i % 7 AS n, 0 AS hits FROM generate_series(1, 2400) i';
-$db->do('CREATE TABLE list AS SELECT i % 5 - 2 AS a, i - 500 AS id FROM generate_series(1, 2200) i, (VALUES (1), (2)) v;'
+$db->do("CREATE TABLE list AS SELECT a, id FROM ($rows) r, (VALUES (1), (2)) v WHERE id <= 1700;"
+	. ' CREATE AGGREGATE total(int) (sfunc = int4pl, stype = int);'
 	. q{ CREATE FUNCTION top() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT max(n) FROM t); END';}
 	. ' CREATE FUNCTION twice(int) RETURNS int IMMUTABLE RETURN 2 * $1; CREATE TABLE audit (n int); ANALYZE list');
 
-my @kinds = qw(shared salted moved);
+my @kinds = qw(shared salted moved parent);
 for my $kind (@kinds)
 {
 	my $table = $t->table($kind);
 	$db->do("CREATE SCHEMA $kind; CREATE SCHEMA ${kind}_twin; CREATE TABLE ${kind}_twin.t AS $rows");
-	if ($kind eq 'moved')
+	if ($kind =~ /moved|parent/)
 	{
-		$db->do($_) for "CREATE TABLE moved.t AS $rows",
-			'ALTER TABLE moved.t ADD PRIMARY KEY (a, id); CREATE INDEX ON moved.t (n)',
-			"SELECT htable_move('moved.t', 'hbase', '$table')";
+		$db->do($_) for "CREATE TABLE $kind.t AS $rows",
+			"ALTER TABLE $kind.t ADD PRIMARY KEY (a, id); CREATE INDEX ON $kind.t (n)",
+			"SELECT htable_move('$kind.t', 'hbase', '$table')";
+		$db->do(q{SELECT htable_add_parent('parent.t')}) if $kind eq 'parent';
 	}
 	else
 	{
@@ -53,6 +55,8 @@ sub differences
 sub compare
 {
 	my ($kind, $sql, $settings) = @_;
+	# Without a partition in its plan, a statement is refused.
+	$sql =~ s/\bfalse\b/n < 0/g if $kind eq 'parent';
 	$db->do("SET search_path = ${kind}_twin, public");
 	my $wanted = $db->do($sql) + 0;
 	$db->do("SET search_path = $kind, public; $settings");
@@ -101,6 +105,7 @@ for ('UPDATE t SET n = (SELECT max(n) FROM t) + 1', 'UPDATE t SET n = (SELECT ma
 	'UPDATE t SET n = 0 RETURNING id', 'DELETE FROM t WHERE random() < 0.5', 'UPDATE t SET n = (SELECT 9 * random())',
 	'DELETE FROM t WHERE id IN (SELECT id FROM list TABLESAMPLE BERNOULLI (20))',
 	q{UPDATE t SET n = length(query_to_xml('TABLE t', false, false, '')::text)},
+	'UPDATE t SET n = (SELECT total(id) FROM list)',
 	'UPDATE list SET id = 0', 'UPDATE parent SET n = 0', 'INSERT INTO t VALUES (9, 9)', 'TRUNCATE t',
 	'DELETE FROM t; DELETE FROM t', '')
 {
@@ -140,7 +145,7 @@ is(with_trigger($for_rows, 'INSERT INTO audit VALUES (1)', $add) . ' ' . outcome
 	'2400 2400', 'the row trigger of a moved table fires once for each row');
 is(with_trigger('TRIGGER acts AFTER UPDATE ON t', 'SELECT', $add), 'SQLSTATE 0A000', 'a statement trigger is refused');
 $db->do('CREATE TABLE relay (); CREATE CONSTRAINT TRIGGER late AFTER INSERT ON relay INITIALLY DEFERRED'
-	. q{ FOR EACH ROW EXECUTE FUNCTION shared.run_sql('DELETE FROM audit WHERE false')});
+	. q{ FOR EACH ROW EXECUTE FUNCTION shared.run_sql('INSERT INTO audit VALUES (1)')});
 my $reads_audit = 'UPDATE t SET hits = (SELECT count(*) FROM audit)';
 for ([ $for_rows, 'INSERT INTO audit VALUES (1)', $reads_audit ],
 	[ $for_rows, 'INSERT INTO relay DEFAULT VALUES', $reads_audit ],
@@ -159,6 +164,18 @@ $db->do('CREATE TABLE line (a int, id int, FOREIGN KEY (a, id) REFERENCES t ON D
 is(call('DELETE FROM t WHERE (a, id) IN (TABLE line)'), 'SQLSTATE 0A000', 'nor may a cascade');
 is(call('DELETE FROM t WHERE id > -400') . ' ' . outcome($db, 'SELECT count(*) FROM line'), '2300 100',
 	'other cascades work');
+$db->do('DELETE FROM line WHERE id < -450');
+is(call('DELETE FROM t WHERE NOT EXISTS (SELECT FROM line WHERE line.id = t.id)'), 49,
+	'... and so does one that finds no row of a table that the statement reads');
+
+$db->do('SET search_path = parent, public');
+is(with_trigger('TRIGGER acts AFTER UPDATE ON t', 'SELECT', $add), 'SQLSTATE 0A000',
+	"a parent's statement trigger is refused too");
+
+$db->do(q{SET default_transaction_isolation = 'repeatable read'});
+is(state_of($db, q{DO $do$ DECLARE n bigint; BEGIN CALL htable_in_batches('DELETE FROM t', false, n);}
+	. q{ ASSERT current_setting('transaction_isolation') = 'repeatable read'; END $do$}), '',
+	"a procedure goes on at the session's isolation level");
 
 $db->disconnect;
 $t->finish;

@@ -17,11 +17,13 @@ my $t = HTableTest->begin('resumed_runs', bare => 1);
 my $pg = HTableNode->new('app', HTableUnsent::SETTINGS, synchronous_commit => 'off');
 my $gate = HTableGate->for_sandbox;
 my %hbase = map { $_ => $t->table($_) } qw(t moved audit);
-$gate->watch(qw(Multi Mutate));
+$gate->watch(qw(Multi Mutate Get ExecService));
 $t->htool(map { "create\t$hbase{$_}\td" } qw(t audit));
 $t->make_server($pg->db, 'hbase');
 my $columns = '(id int, n int CHECK (n >= 0), note text) SERVER hbase';
-$pg->run("CREATE FOREIGN TABLE t $columns OPTIONS (table_name '$hbase{t}', family 'd', key 'id', encoding 'binary')",
+my $declare = "CREATE FOREIGN TABLE t $columns"
+	. " OPTIONS (table_name '$hbase{t}', family 'd', key 'id', encoding 'binary')";
+$pg->run($declare,
 	'INSERT INTO t SELECT generate_series(1, 2500), 0', 'CREATE TABLE step AS SELECT id, -(id / 2500) AS d FROM t',
 	'CREATE ROLE clerk', 'CREATE ROLE other', 'CREATE USER MAPPING FOR PUBLIC SERVER hbase',
 	'GRANT ALL ON ALL TABLES IN SCHEMA public TO clerk, other');
@@ -54,8 +56,10 @@ $copy->finish;
 
 $clerk->do('CREATE TRIGGER spy BEFORE UPDATE ON htable_batch_runs FOR EACH ROW'
 	. ' EXECUTE FUNCTION suppress_redundant_updates_trigger()');
-is(outcome($clerk, call_of($add, 1)), 'SQLSTATE 55000', "a user's trigger does not run with the extension's privileges");
+is(outcome($clerk, call_of($add, 1)), 'SQLSTATE 55000', "a user's trigger does not run as a superuser");
 $pg->run('DROP TRIGGER spy ON htable_batch_runs');
+$pg->run('DROP FOREIGN TABLE t', $declare, 'GRANT ALL ON t TO clerk, other');
+is(outcome($clerk, call_of($add)), 'SQLSTATE 55000', 'a table that is declared again keeps its run');
 is(outcome($clerk, call_of($add, 1)) . ' ' . counts() . runs(), '2500 1,2500', 'resuming changes the other rows');
 
 $pg->run('REVOKE SELECT ON t FROM other', 'GRANT SELECT (n) ON t TO other');
@@ -99,8 +103,8 @@ sub through_gate { return ($gate->run($pg->db, $_[0], $_[1] // sub { }))[0] }
 # Crashes the server at the first write that contains 'cut here', of which the request or the answer is lost.
 sub crash_in
 {
-	my ($sql, $lost) = @_;
-	my $db = $pg->session;
+	my ($sql, $lost, $role) = @_;
+	my $db = session_of($role // 'NONE');
 	$pg->run("ALTER SERVER hbase OPTIONS (ADD hosts '@{[ $gate->hosts ]}')");
 	my $cuts = 0;
 	$gate->run($db, call_of($sql), sub {
@@ -141,6 +145,16 @@ crash_in($marked, 'request');
 $pg->run('DELETE FROM htable_batch_runs', 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits');
 is(counts() . ' ' . $pg->value($entries), '5,1399; 51,1 0', 'the entry of a run that is given up is an ordinary one');
 
+$pg->run('UPDATE t SET n = 0', 'REVOKE ALL ON t FROM clerk', 'GRANT SELECT, UPDATE (n, note) ON t TO clerk');
+crash_in($marked, 'request', 'clerk');
+is(outcome(session_of('clerk'), call_of($marked, 1)) . ' ' . counts(), '1400 1,1400',
+	'the privileges of the statement suffice for resuming');
+
+my $wide = q{UPDATE t SET n = n + 1, note = repeat('x', 70000) || CASE id WHEN 300 THEN 'cut here' ELSE '' END};
+crash_in("$wide WHERE id <= 1000", 'request');
+is(outcome($pg->db, call_of("$wide WHERE id <= 1000", 1)) . ' ' . counts(), '1000 1,400; 2,1000',
+	'wide new values make smaller batches, which the journal can keep');
+
 # ---- a moved table whose trigger writes a shared one ----
 
 $pg->run("CREATE FOREIGN TABLE audit $columns OPTIONS (table_name '$hbase{audit}', family 'd', key 'id')",
@@ -154,6 +168,14 @@ is(outcome($pg->db, call_of('UPDATE moved SET n = n + 1', 1)) . ' ' . counts('mo
 	'a batch whose trigger may have written a shared table does not run again');
 $pg->run('DELETE FROM htable_batch_runs', 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits');
 is(counts('moved') . ' ' . counts('audit'), '1,1010 1,1', '... but is repaired like any COMMIT');
+
+$pg->run('DELETE FROM audit', q{CREATE OR REPLACE FUNCTION note() RETURNS trigger LANGUAGE plpgsql}
+		. q{ AS $$BEGIN INSERT INTO audit VALUES (nextval('entries'), 1, 'cut here'); RETURN NULL; END$$},
+	'CREATE SEQUENCE entries',
+	'CREATE TRIGGER gone AFTER DELETE ON moved FOR EACH ROW WHEN (OLD.id = 1005) EXECUTE FUNCTION note()');
+crash_in('DELETE FROM moved', 'answer');
+is(outcome($pg->db, call_of('DELETE FROM moved')) . ' ' . counts('audit'), 'SQLSTATE 40003 1,1',
+	'nor does such a batch of a DELETE');
 
 $pg->finish;
 $t->finish;

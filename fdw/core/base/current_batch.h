@@ -39,7 +39,7 @@ static inline bool
 htable_plans_keys_of_batch(const PlannerInfo *root, const RelOptInfo *rel)
 {
 	return unlikely(htable_current_batch.is_being_planned) && htable_current_batch.nkeys > 0 &&
-		root->query_level == 1 && rel->relid == root->parse->resultRelation;
+		root->query_level == 1 && bms_is_member(rel->relid, root->all_result_relids);
 }
 
 static inline bool

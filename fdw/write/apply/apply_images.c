@@ -104,7 +104,7 @@ refuse_rows_changed_since_snapshot(const HtableImageOwner *owner, const List *ro
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					 errmsg("could not serialize access due to concurrent update"),
-					 htable_errhint_for_conflict(false)));
+					 htable_errhint_for_conflict(NULL)));
 	}
 }
 

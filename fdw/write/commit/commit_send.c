@@ -4,7 +4,7 @@
  *
  * A conflict ends a COMMIT whose rows are in the journal, since htable_commit_finish can write the others.  Of a larger
  * one the journal has only key ranges, and stopping would undo nothing.  So after its first write, it skips the rows
- * that others have changed, and adds their keys to the journal.  A COMMIT of htable_in_batches always skips them.
+ * that others have changed, and adds these to the journal.  A COMMIT of htable_in_batches always skips them.
  */
 #include "commit.h"
 #include "fdw/core/base/current_batch.h"
@@ -134,8 +134,8 @@ raise_rows_were_skipped(const Sending *sending)
 					   (long long) sending->written, (long long) sending->skipped,
 					   has_lost_others ? " Changes of local and exclusive tables are rolled back." : ""),
 			 errhint("Repeat the change for these rows alone, and then call htable_commit_forget(id): "
-					 "SELECT id, row_key FROM htable_incomplete_commits, htable_commit_rows(id) "
-					 "WHERE outcome = 'not written'. CALL htable_in_batches() repeats such rows itself.")));
+					 "SELECT id, r.* FROM htable_incomplete_commits, htable_commit_rows(id) r "
+					 "WHERE outcome <> 'written'. CALL htable_in_batches() repeats such rows itself.")));
 }
 
 /* ---- batches ---- */
@@ -148,7 +148,7 @@ choose_conflict_rule(const HtableCommit *commit)
 
 	if (htable_current_batch.keep_skipped != NULL)
 		return HTABLE_CONFLICT_SKIPS;
-	if (commit->journal.form != HTABLE_JOURNAL_RANGES || !htable_journal_has_room_for_skipped_keys())
+	if (commit->journal.form != HTABLE_JOURNAL_RANGES || !htable_journal_has_room_for_skipped_rows())
 		return HTABLE_CONFLICT_FAILS;
 	foreach(lc, commit->shared)
 		has_written |= ((HtableCommitPart *) lfirst(lc))->apply->has_written;

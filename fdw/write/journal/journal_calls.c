@@ -288,13 +288,14 @@ emit_journal_row(const ReturnSetInfo *result, const VisibleColumns *visibility, 
 {
 	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
 	bool		is_range = htable_journal_item_is_key_range(&row->item);
+	bool		is_only_locked = *row->progress == RC_JOURNAL_LOCKED && !rc_netrow_has_writes(&row->recorded);
 	AclMode		operation = row->operation;
 	Datum		values[9] = {
 		server != NULL ? CStringGetTextDatum(server->servername) : 0, item_table_name_datum(&row->item),
 		htable_bytes_datum(row->item.key),
 		CStringGetTextDatum(htable_journal_progress_name(row->outcome)), htable_bytes_datum(row->item.last_key),
 		BoolGetDatum(*row->progress == RC_JOURNAL_WRITTEN),
-		CStringGetTextDatum(*row->progress == RC_JOURNAL_LOCKED ? "SELECT" : operation == ACL_DELETE ? "DELETE" :
+		CStringGetTextDatum(is_only_locked ? "SELECT" : operation == ACL_DELETE ? "DELETE" :
 							operation == ACL_UPDATE ? "UPDATE" : "INSERT")
 	};
 	bool		nulls[9] = {
@@ -470,7 +471,7 @@ raise_cannot_finish_commit(const HtableIncompleteCommit *kept, int sqlstate, con
  * blocks TRUNCATE and htable_move_back().
  */
 static void
-check_role_may_write_row(const HtableIncompleteCommit *kept, const HtableJournalRow *row)
+check_role_may_write_row(const HtableIncompleteCommit *kept, const HtableJournalRow *row, bool is_authorized)
 {
 	Oid			relid = row->item.relation;
 	const char *name;
@@ -485,7 +486,7 @@ check_role_may_write_row(const HtableIncompleteCommit *kept, const HtableJournal
 	if (name != NULL && !htable_table_options(relid)->updatable)
 		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
 								   psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
-	if (!superuser() && (name == NULL || !role_may_write_table(relid, row->operation)))
+	if (!is_authorized && (name == NULL || !role_may_write_table(relid, row->operation)))
 		raise_cannot_finish_commit(kept, ERRCODE_INSUFFICIENT_PRIVILEGE,
 								   "It needs the INSERT, UPDATE or DELETE privilege for each missing row, "
 								   "or a superuser.");
@@ -699,7 +700,7 @@ log_gaps(const List *targets, const char *what)
 }
 
 List *
-htable_journal_finish_entry(HtableIncompleteCommit **entry, HtableJournalWriter write)
+htable_journal_finish_entry(HtableIncompleteCommit **entry, HtableJournalWriter write, bool is_authorized)
 {
 	HtableIncompleteCommit *kept = *entry;
 	List	   *rows = journal_rows_or_raise(kept);
@@ -710,7 +711,7 @@ htable_journal_finish_entry(HtableIncompleteCommit **entry, HtableJournalWriter 
 	foreach(lc, tables_of_journal_entry(kept))
 		htable_fence_change(((HtableRedoTarget *) lfirst(lc))->serverid, ((HtableRedoTarget *) lfirst(lc))->table_name);
 	foreach(lc, rows)
-		check_role_may_write_row(kept, lfirst(lc));
+		check_role_may_write_row(kept, lfirst(lc), is_authorized);
 	/* TRUNCATE locks in the same order: its table, and then the entry. */
 	*entry = kept = read_entry_checking_privileges(kept->id, true);
 	rows = journal_rows_or_raise(kept);
@@ -745,7 +746,7 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	}
 	kept = read_entry_checking_privileges(PG_GETARG_INT64(0), false);
 	refuse_if_needed_by_run(kept, "finish");
-	rows = htable_journal_finish_entry(&kept, htable_journal_write_missing_rows);
+	rows = htable_journal_finish_entry(&kept, htable_journal_write_missing_rows, superuser());
 	if (kept->is_finished)
 		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"",
 										 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));

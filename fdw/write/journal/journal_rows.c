@@ -573,10 +573,11 @@ is_too_late_to_write(const HtableJournalRow *row)
 		(htable_journal_item_is_key_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN);
 }
 
+/* A row that htable_in_batches has skipped has the same progress, but no write relies on it. */
 static bool
 locked_row_was_changed_since(const HtableJournalRow *row)
 {
-	return *row->progress == RC_JOURNAL_LOCKED && is_too_late_to_write(row);
+	return *row->progress == RC_JOURNAL_LOCKED && !rc_netrow_has_writes(&row->recorded) && is_too_late_to_write(row);
 }
 
 static bool

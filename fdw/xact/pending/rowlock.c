@@ -318,15 +318,14 @@ htable_rowlock_limit_is_reached(bool is_for_key)
 }
 
 int
-htable_errhint_for_conflict(bool is_of_counter)
+htable_errhint_for_conflict(const char *advice)
 {
 	if (allowance.was_exceeded)
 		return errhint("The transaction has changed more rows than it can lock, so others have not waited for it. "
 					   "Change them in batches, as CALL htable_in_batches() does, or raise "
 					   "\"htable_fdw.shared_row_locks\".");
-	if (is_of_counter)
-		return errhint("The transaction may succeed if it is run again. For a counter that other programs increment, "
-					   "give the foreign table the option write_mode 'through', so that HBase adds without conflicts.");
+	if (advice != NULL)
+		return errhint("The transaction may succeed if it is run again. %s", advice);
 	return errhint("The transaction may succeed if it is run again.");
 }
 

@@ -180,7 +180,7 @@ $db->do('SET client_min_messages = notice');
 $db->do('BEGIN; INSERT INTO page (id) SELECT generate_series(2001, 12000); COMMIT;'
 	. ' BEGIN; SET LOCAL htable_fdw.shared_row_locks = 0; UPDATE page SET n = 0');
 $other->do(q{UPDATE page SET short = 't' WHERE id = 11990});
-like(messages_of($db, 'COMMIT'), qr/concurrent update.*batches of 5000 rows/s, 'a backfill without locks gets a hint');
+like(messages_of($db, 'COMMIT'), qr/concurrent update.*htable_in_batches/s, 'a backfill without locks gets a hint');
 
 # ---- privileges ----
 

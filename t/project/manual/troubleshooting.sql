@@ -7,4 +7,4 @@ ALTER SERVER hbase OPTIONS (ADD znode_parent '/wrong');
 \set ignored `psql -Xq -h :'HOST' -p :PORT -U postgres -d app -c :'other'`
 
 -- at the end
-SELECT umur = 71 AS holds FROM person WHERE id = 'p000021';
+SELECT umur = 70 AS holds FROM person WHERE id = 'p000021';

@@ -116,9 +116,8 @@ for my $switch (qw(on off))
 	is($state . counts(), '14100x1', "with scans $switch, COMMIT writes above delete markers in every batch");
 	is($gate->calls('Scan') > 10, $switch eq 'on', '... and the switch decides on scans');
 	like(disturbed('UPDATE buffered SET n = n + 1 ' . here(), 5, writes(10_500, 9, $future)),
-		qr/^40003 .*written: 10000, unknown: 0.*concurrent update/s,
-		'... a conflict in the second batch is raised after the first');
-	is(counts(), '4099x1 10000x2 1x9', '... which is written whole');
+		qr/^40003 .*written: 14099\. Rows left out.*: 1\./s, '... a conflict in the second batch is raised at the end');
+	is(counts(), '14099x2 1x9', '... and all other rows are written');
 }
 
 # Count the reads of a row: they are the RPCs that contain its key but not the value being written.

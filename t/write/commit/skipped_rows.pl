@@ -1,5 +1,5 @@
-# skipped_rows.pl - a large COMMIT that meets a conflict after its first write writes all other rows, and journals the
-# keys that it has left.  The hint of each conflict names what helps.
+# skipped_rows.pl - a large COMMIT that meets a conflict after its first write writes all other rows, and journals
+# those that it has left.  The hint of each conflict names what helps.
 use strict;
 use warnings;
 
@@ -57,15 +57,25 @@ sub beside_writer
 
 sub values_of { return outcome($pg->db, 'SELECT v, count(*) FROM seen GROUP BY 1') }
 
+# Returns what a query of the entry's items gives.  It looks them up through the gate.
+sub of_items
+{
+	my ($columns, $condition) = @_;
+	$pg->run('SET client_min_messages = warning', 'DROP TABLE IF EXISTS items');
+	$gate->run($pg->db, 'CREATE TABLE items AS SELECT r.* FROM htable_incomplete_commits, htable_commit_rows(id) r',
+		sub { });
+	return outcome($pg->db, "SELECT $columns FROM items WHERE $condition");
+}
+
 # Returns the entry's items that are not written, and forgets it.
 sub missing
 {
-	my $items = outcome($pg->db, q{SELECT encode(row_key, 'escape'), encode(last_row_key, 'escape'), outcome}
-		. q{ FROM htable_incomplete_commits, htable_commit_rows(id) WHERE outcome <> 'written'});
+	my $items = of_items(q{encode(row_key, 'escape'), coalesce(encode(last_row_key, 'escape'), 'NULL'), outcome},
+		q{outcome <> 'written'});
 	$pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
 	return $items;
 }
-sub left_out { return join '; ', map { "$_,$_,not written" } @_ }
+sub left_out { return join '; ', map { "$_,NULL,changed since" } @_ }
 
 my $update = q{UPDATE t SET v = 'new value' WHERE v || '' = 'old'};
 for my $kind (qw(plain atomic))
@@ -97,8 +107,10 @@ is((beside_writer(q{DELETE FROM t WHERE v || '' = 'old'}, ['15000'], 1000))[0] .
 
 declare('inserted');
 my $insert = "INSERT INTO t SELECT to_char(i, 'FM00000'), 'new value' FROM generate_series(1, @{[ROWS]}) i";
-is((beside_writer($insert, ['15000']))[0] . ' ' . values_of() . ' ' . missing(),
-	'40003 new value,20099; theirs,1 ' . left_out('15000'), 'so is a key that another program has inserted');
+is((beside_writer($insert, ['15000']))[0] . ' ' . values_of(), '40003 new value,20099; theirs,1',
+	'so is a key that another program has inserted');
+is(of_items('count(*)', q{'new value' = ANY (cell_values)}) . ' ' . missing(), '1 ' . left_out('15000'),
+	'... and the journal keeps its values, whose source the transaction may have deleted');
 
 $pg->run(q{UPDATE seen SET v = 'old' WHERE id <= '00003'});
 like(join(' ', beside_writer("$update AND id <= '00003'", ['00002'])),

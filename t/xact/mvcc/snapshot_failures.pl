@@ -87,9 +87,9 @@ $old = begin_snapshot();
 is($pg->value('SELECT count(*) FROM htable_incomplete_commits'), 1, 'a crash leaves half of a COMMIT');
 is(read_through_gate($old), '3,3', '... and a snapshot from before its replay sees all of it');
 
-# With a shared table, the journal takes the place of htable_redo, and a user finishes the commit.
+# If the write of a shared table fails, only the journal has the exclusive rows, and a user finishes the commit.
 $old->do('COMMIT');
-commit_with_stall(sub { $pg->crash($writer->{pg_pid}); 'request' }, qw(shared debit));
+commit_with_stall(sub { $pg->crash($writer->{pg_pid}); 'request' }, qw(debit shared));
 $old = begin_snapshot();
 $gate->run($pg->session, 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits', sub { });
 is(outcome($old, $both) . ' ' . outcome($pg->session, $both), '3,3 4,3', 'htable_commit_finish leaves images');

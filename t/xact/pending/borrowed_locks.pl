@@ -50,7 +50,7 @@ $large->do('ROLLBACK');
 $rival->do('UPDATE item SET token = 2 WHERE id = 140000');
 is(is_locked(70_000), 0, 'a transaction that was refused borrows no more');
 
-my $explains = qr/^40001 .*more rows than it can lock.*batches of 5000.*"htable_fdw.shared_row_locks"/s;
+my $explains = qr/^40001 .*more rows than it can lock.*htable_in_batches.*"htable_fdw.shared_row_locks"/s;
 for my $level ('READ COMMITTED', 'REPEATABLE READ')
 {
 	$rival->do("ROLLBACK; BEGIN ISOLATION LEVEL $level; SET LOCAL htable_fdw.shared_row_locks = 0;"

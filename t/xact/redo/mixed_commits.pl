@@ -217,8 +217,10 @@ is(query($places), '6000,0', '... but the journal has kept them, although they a
 
 run('DELETE FROM account WHERE id > 20000', 'DELETE FROM audit', 'ALTER SERVER hbase OPTIONS (DROP hosts)',
 	q{INSERT INTO credit SELECT generate_series(20001, 20070), repeat('x', 1000000)});
-is($pg->refusal("$archive; COMMIT") =~ s/ .*//sr . ' ' . query($places), '54000 0,70',
+is($pg->refusal("$archive; COMMIT") =~ s/ .*//sr . ' ' . query($places), '0A000 0,70',
 	'if the journal cannot keep them, nothing is deleted');
+like($pg->refusal('BEGIN; INSERT INTO account SELECT id, 0, note FROM credit WHERE id > 20000;'
+	. q{ UPDATE credit SET note = '' WHERE id > 20000; COMMIT}), qr/^0A000 .*too large/, '... or overwritten');
 
 $standby->finish;
 $pg->finish;
