@@ -57,14 +57,10 @@ sub beside_writer
 
 sub values_of { return outcome($pg->db, 'SELECT v, count(*) FROM seen GROUP BY 1') }
 
-# Returns what a query of the entry's items gives.  It looks them up through the gate.
 sub of_items
 {
 	my ($columns, $condition) = @_;
-	$pg->run('SET client_min_messages = warning', 'DROP TABLE IF EXISTS items');
-	$gate->run($pg->db, 'CREATE TABLE items AS SELECT r.* FROM htable_incomplete_commits, htable_commit_rows(id) r',
-		sub { });
-	return outcome($pg->db, "SELECT $columns FROM items WHERE $condition");
+	return outcome($pg->db, "SELECT $columns FROM htable_incomplete_commits, htable_commit_rows(id) WHERE $condition");
 }
 
 # Returns the entry's items that are not written, and forgets it.
@@ -111,6 +107,12 @@ is((beside_writer($insert, ['15000']))[0] . ' ' . values_of(), '40003 new value,
 	'so is a key that another program has inserted');
 is(of_items('count(*)', q{'new value' = ANY (cell_values)}) . ' ' . missing(), '1 ' . left_out('15000'),
 	'... and the journal keeps its values, whose source the transaction may have deleted');
+
+declare('wide');
+my $wide = $insert =~ s/'new value'\K/ || repeat('x', 30000 * (i BETWEEN 15001 AND 15300)::int)/r;
+like(join(' ', beside_writer($wide, [ map { sprintf '%05d', $_ } 15_001 .. 15_300, 20_050 ])),
+	qr/Rows written: 19799\. .*: 301\./, 'a COMMIT goes on if the journal has no room for more values');
+is(scalar(() = missing() =~ /changed since/g), 301, '... and keeps the keys');
 
 $pg->run(q{UPDATE seen SET v = 'old' WHERE id <= '00003'});
 like(join(' ', beside_writer("$update AND id <= '00003'", ['00002'])),
