@@ -30,13 +30,15 @@ CREATE FOREIGN TABLE people_seen (
 ) SERVER hbase OPTIONS (table_name 'people', family 'cf', shape 'versions', insert_mode 'upsert');
 
 -- Every tenth person was also seen in each of the two years before, and was younger then.
-WITH person AS (
-    SELECT row_number() OVER (ORDER BY source DESC, line) AS n, *
-      FROM (SELECT 'json' AS source, * FROM people_json UNION ALL SELECT 'avro', * FROM people_avro) AS arrived)
-INSERT INTO people_seen
+-- The people of the Avro file get the numbers after the 3000 of the JSON file.
+SELECT format('CALL htable_load_new_files(%L)', format($$
+    INSERT INTO people_seen
     SELECT 'p' || to_char(n, 'FM000000'), make_timestamptz(2025 - back, 1, 1, 0, 0, 0, 'UTC') + n * interval '1 second',
-           CASE back WHEN 0 THEN nama END, greatest(umur - back, 0), CASE back WHEN 0 THEN source END, CASE back WHEN 0 THEN line END
-      FROM person, generate_series(0, CASE n % 10 WHEN 0 THEN 2 ELSE 0 END) AS back;
+           CASE back WHEN 0 THEN nama END, greatest(umur - back, 0), CASE back WHEN 0 THEN %L END, CASE back WHEN 0 THEN line END
+      FROM (SELECT line + %s AS n, * FROM %I) AS person, generate_series(0, CASE mod(n, 10) WHEN 0 THEN 2 ELSE 0 END) AS back
+    $$, source, before, 'people_' || source))
+  FROM (VALUES ('json', 0), ('avro', 3000)) AS files (source, before) \gexec
 
 SELECT source, count(*) AS people FROM people_seen WHERE source IS NOT NULL GROUP BY source ORDER BY source DESC;
 DROP SERVER hbase, lake CASCADE;
+DROP TABLE htable_loaded_files;

@@ -1058,20 +1058,28 @@ LANGUAGE C;
 COMMENT ON PROCEDURE htable_in_batches(text, boolean, bigint) IS
   'runs an UPDATE or DELETE in many transactions, and changes each row once';
 
+CREATE PROCEDURE htable_load_new_files(
+  statement text, INOUT files_loaded bigint DEFAULT NULL, INOUT rows_loaded bigint DEFAULT NULL)
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON PROCEDURE htable_load_new_files(text, bigint, bigint) IS
+  'runs an INSERT from a table of files for the files that its target has not received yet';
+
+-- Only the run of a load has a server, which is that of its files.
 CREATE TABLE htable_batch_runs (
   id bigint PRIMARY KEY, target regclass NOT NULL, statement text NOT NULL, caller regrole NOT NULL,
   started_at timestamptz NOT NULL, pid integer NOT NULL, rows_changed bigint NOT NULL, rows_left bigint NOT NULL,
-  origin text NOT NULL)
+  origin text NOT NULL, server text NOT NULL)
 USING heap;
-COMMENT ON TABLE htable_batch_runs IS 'lists the unfinished runs of htable_in_batches';
+COMMENT ON TABLE htable_batch_runs IS 'lists the unfinished runs of htable_in_batches and htable_load_new_files';
 
 CREATE TABLE htable_batch_keys (
   run bigint REFERENCES htable_batch_runs ON DELETE CASCADE, batch bigint, is_unknown boolean NOT NULL,
   row_keys bytea[] NOT NULL, PRIMARY KEY (run, batch))
 USING heap;
-COMMENT ON TABLE htable_batch_keys IS 'has the row keys that the runs of htable_in_batches have left';
+COMMENT ON TABLE htable_batch_keys IS 'has the row keys or files that the unfinished runs have left';
 
--- Only the procedure inserts and updates, whatever the default privileges are.
+-- Only the procedures insert and update, whatever the default privileges are.
 ALTER TABLE htable_batch_runs ENABLE ROW LEVEL SECURITY;
 ALTER TABLE htable_batch_keys ENABLE ROW LEVEL SECURITY;
 CREATE POLICY show ON htable_batch_runs FOR SELECT
@@ -1128,9 +1136,12 @@ COMMENT ON FUNCTION htable_backup_health() IS
 CREATE VIEW htable_alerts (alert, subject, cause, remedy) WITH (security_invoker) AS
 -- This part comes first, so that pg_locks is hardly newer than the snapshot.  A standby lacks the primary's locks.
 SELECT 'unfinished run', pg_catalog.format('run %s on %s', id, target),
-       pg_catalog.format('A call of htable_in_batches has stopped after %s changed rows.', rows_changed),
-       pg_catalog.format('As role %s, run CALL htable_in_batches(%L, resume => true); '
-                         'or give it up by DELETE FROM htable_batch_runs WHERE id = %s;', caller, statement, id)
+       CASE server WHEN '' THEN pg_catalog.format('A call of htable_in_batches has stopped after %s changed rows.',
+                                                  rows_changed)
+                   ELSE 'A call of htable_load_new_files has stopped within a group of files.' END,
+       pg_catalog.format('As role %s, run CALL %s; or give it up by DELETE FROM htable_batch_runs WHERE id = %s;', caller,
+                         pg_catalog.format(CASE server WHEN '' THEN 'htable_in_batches(%L, resume => true)'
+                                                       ELSE 'htable_load_new_files(%L)' END, statement), id)
 FROM htable_batch_runs AS run
 WHERE NOT pg_catalog.pg_is_in_recovery()
   AND NOT EXISTS (SELECT FROM pg_catalog.pg_locks WHERE pid = run.pid AND locktype = 'advisory' AND objsubid = 21

@@ -2,13 +2,8 @@
 --
 -- Wants :storage, webhdfs://namenode:port/directory, and :staging, a URL like it that contains HBase's root
 -- directory.  The role needs pg_read_server_files and pg_write_server_files to declare them.
--- The files of each day are in a directory such as day=2025-06-01.  With :since, earlier days are not listed.
--- Loading again writes the same cells at the same times again, and changes nothing.
+-- The files of each day are in a directory such as day=2025-06-01.  Each run loads the new and the changed ones.
 \set ON_ERROR_STOP on
-\if :{?since}
-\else
-    \set since -infinity
-\endif
 SET client_min_messages = warning;
 DROP SCHEMA IF EXISTS landing CASCADE;
 DROP SERVER IF EXISTS landing, staging CASCADE;
@@ -24,6 +19,7 @@ CREATE TYPE landing.address AS (city text);
 CREATE FOREIGN TABLE landing.member (
     id landing.card, name text, born landing.year, email text, address landing.address, updated timestamptz,
     day     date,
+    landed  timestamptz OPTIONS (column ':modified'),
     number  int  OPTIONS (column ':number'),
     line    int  OPTIONS (column ':line'),
     record  text OPTIONS (column ':record'),
@@ -39,22 +35,33 @@ CREATE FOREIGN TABLE landing.loan (member text, at timestamptz, days int, book j
 CREATE FUNCTION landing.tidy(typed text) RETURNS text
 LANGUAGE sql IMMUTABLE RETURN nullif(btrim(normalize(replace(typed, E'\u00A0', ' '))), '');
 
--- 2. Good records go to HBase, and all others are kept with the reason.  COMMIT loads the rows as HFiles,
--- so a file that is cut short loads nothing.
-BEGIN;
-SET LOCAL htable_fdw.write_mode = 'bulk';
-CREATE TABLE landing.member_read AS SELECT * FROM landing.member WHERE day >= :'since';
-UPDATE landing.member_read SET problem = CASE WHEN id IS NULL THEN 'no id' ELSE 'no time' END
- WHERE problem IS NULL AND (id IS NULL OR updated IS NULL);
+CREATE VIEW landing.checked_member AS
+    SELECT *, coalesce(problem, CASE WHEN id IS NULL THEN 'no id' WHEN updated IS NULL THEN 'no time' END) AS reason
+      FROM landing.member;
+
+-- 2. Good records go to HBase as HFiles, and all others are kept with the reason.  A file that is cut short
+-- loads nothing.  Its call fails, but only after the other files, and the other calls still run.
+SET htable_fdw.write_mode = 'bulk';
+\set ON_ERROR_STOP off
 
 -- A row is what was known at that time: a field that is missing writes nothing, and keeps the
 -- value it had.
-INSERT INTO library.member_history (id, at, name, city, born, email)
+CALL htable_load_new_files($$
+    INSERT INTO library.member_history (id, at, name, city, born, email)
     SELECT id, updated, landing.tidy(name), landing.tidy((address).city), born, landing.tidy(email)
-      FROM landing.member_read WHERE problem IS NULL;
+      FROM landing.checked_member WHERE reason IS NULL$$);
 
-INSERT INTO library.loan (member, at, title, author, days)
-    SELECT member, at, book ->> 'title', book ->> 'author', days FROM landing.loan WHERE day >= :'since';
-COMMIT;
+CALL htable_load_new_files($$
+    INSERT INTO library.rejected_member
+    SELECT day, landed, number, line, reason, record FROM landing.checked_member WHERE reason IS NOT NULL
+        ON CONFLICT (day, landed, number) DO NOTHING$$);
 
-SELECT day, number, line, problem, left(record, 60) AS record FROM landing.member_read WHERE problem IS NOT NULL ORDER BY day, number;
+CALL htable_load_new_files($$
+    INSERT INTO library.loan (member, at, title, author, days)
+    SELECT member, at, book ->> 'title', book ->> 'author', days FROM landing.loan$$);
+
+\set ON_ERROR_STOP on
+SELECT day, number, line, problem, left(record, 60) AS record FROM library.rejected_member ORDER BY day, landed, number;
+
+-- psql's exit status tells a scheduler of a failure.
+SELECT $$DO 'BEGIN RAISE ''a load has failed''; END'$$ WHERE :'LAST_ERROR_SQLSTATE' <> '00000' \gexec

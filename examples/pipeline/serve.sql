@@ -20,9 +20,11 @@ COMMENT ON FOREIGN TABLE library.loan IS
 @foreignKey (member) references library.member (id)|@fieldName borrower|@foreignFieldName loans
 @omit create,update,delete,all
 Books that were borrowed.';
+COMMENT ON TABLE library.rejected_member IS '@omit';
+COMMENT ON TABLE library.htable_loaded_files IS '@omit';
 
 -- Its own role, with no more than the page needs.
 SELECT 'CREATE ROLE library_web LOGIN' WHERE to_regrole('library_web') IS NULL \gexec
 GRANT USAGE ON SCHEMA library TO library_web;
-GRANT SELECT ON ALL TABLES IN SCHEMA library TO library_web;
+GRANT SELECT ON library.member, library.member_history, library.loan TO library_web;
 GRANT INSERT (id, name, city, born, email) ON library.member TO library_web;

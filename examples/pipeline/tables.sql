@@ -62,3 +62,8 @@ CREATE FOREIGN TABLE library.loan (
     author text,
     days   int OPTIONS (encoding 'binary')
 ) SERVER library OPTIONS (table_name 'loan', family 'cf', row_marker 'cf:_0', insert_mode 'upsert');
+
+-- The records of members that load.sql has left out, by the day and the modification time of their file.
+CREATE TABLE library.rejected_member (
+    day date, landed timestamptz, number int, line int, problem text NOT NULL, record text,
+    PRIMARY KEY (day, landed, number));

@@ -160,8 +160,7 @@ check_modification(const HtableModify *modify)
 
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		htable_refuse_batches("Its table does not have shape \"row\".");
-	if (modify->mode != HTABLE_WRITE_TRANSACTION)
-		htable_refuse_batches("Another role's view keeps its table from being written in mode \"transaction\".");
+	htable_refuse_other_write_mode(modify->relinfo, HTABLE_WRITE_TRANSACTION);
 	if (!htable_may_read_key(mapping))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -181,12 +180,17 @@ htable_start_allowed_change(const char *statement, HtableBatchTarget *target, bo
 	const ModifyTableState *state;
 	const HtableModify *modify;
 	QueryDesc  *desc;
+	bool		has_no_partition;
 
 	check_query(query);
 	if (finds_only)
 		set_columns_to_null(query);
+	htable_override_setting("htable_fdw.write_mode", "transaction");
 	desc = htable_start_batch_statement(query, statement);
 	state = castNode(ModifyTableState, desc->planstate);
+	has_no_partition = state->resultRelInfo->ri_RelationDesc->rd_rel->relkind == RELKIND_PARTITIONED_TABLE;
+	if (has_no_partition && !OidIsValid(target->relid))
+		return desc;
 	/* The parent that htable_add_parent makes has a single partition. */
 	if (list_length(castNode(ModifyTable, state->ps.plan)->resultRelations) != 1 || state->mt_nrels != 1 ||
 		!htable_is_hbase_foreign_table(RelationGetRelid(state->resultRelInfo->ri_RelationDesc)))
@@ -267,7 +271,7 @@ htable_refuse_if_input_was_changed(const PlannedStmt *plan)
 			rte->relkind != RELKIND_PARTITIONED_TABLE;
 
 		if (has_rows && rte->relid != target && may_have_written_table(rte->relid))
-			htable_refuse_batches(psprintf("A trigger or a foreign key changes the table \"%s\", which it reads.",
+			htable_refuse_batches(psprintf("A trigger or a foreign key writes the table \"%s\", which it reads.",
 										   get_rel_name(rte->relid)));
 	}
 }

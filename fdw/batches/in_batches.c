@@ -10,11 +10,8 @@
 #include "batches.h"
 #include "fdw/write/journal/journal.h"
 #include "fdw/write/modify/change_common.h"
-#include "fdw/xact/redo/redo.h"
 
-#include "access/xlog.h"
 #include "catalog/pg_operator.h"
-#include "funcapi.h"
 #include "miscadmin.h"
 #include "optimizer/plancat.h"
 #include "utils/builtins.h"
@@ -135,14 +132,6 @@ store_batches(HtableRun *run, Tuplesortstate *sort, int64 row_bytes)
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
 
-/* Describes the HBase table and this database.  A copy, a restored server and a promoted standby all differ in that. */
-static char *
-current_origin(const Call *call)
-{
-	return psprintf("%s " UINT64_FORMAT " %u %u " INT64_FORMAT, htable_hbase_table_of(call->target.relid),
-					GetSystemIdentifier(), MyDatabaseId, GetWALInsertionTimeLine(), htable_directory_copied_at());
-}
-
 static void
 begin_run(void *arg)
 {
@@ -158,7 +147,7 @@ begin_run(void *arg)
 	desc = htable_start_allowed_change(call->statement, &call->target, true);
 	sort = sort_keys_of_rows(desc);
 	(void) htable_end_batch_statement(desc, false);
-	call->run = htable_create_run(call->target.relid, call->statement, current_origin(call));
+	call->run = htable_create_run(call->target.relid, call->statement, "");
 	store_batches(&call->run, sort, get_relation_data_width(call->target.relid, NULL));
 	tuplesort_end(sort);
 	MemoryContextSwitchTo(caller);
@@ -181,15 +170,17 @@ how_to_give_up(const HtableRun *run)
 static void
 refuse_run_of_other_origin(const Call *call, const HtableRun *run)
 {
-	const char *origin = current_origin(call);
+	const char *origin = htable_origin_of_run(call->target.relid);
 	bool		has_same_table = strncmp(run->origin, origin, strcspn(origin, " ") + 1) == 0;
+	bool		is_restored = call->target.is_exclusive && !has_same_table;
 
-	if (strcmp(run->origin, origin) == 0 || (call->target.is_exclusive && !has_same_table))
+	if (run->target == call->target.relid && (strcmp(run->origin, origin) == 0 || is_restored))
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot resume a run that began in another database or HBase table"),
-			 errdetail("After a copy, a restore or a failover, rows that the run still lists may have been changed."),
+			 errmsg("cannot resume a run that began in another database or table"),
+			 errdetail("After a copy, a restore, a failover or a new declaration, rows that the run still lists "
+					   "may have been changed."),
 			 errhint("Change the remaining rows by a condition that excludes the changed ones. %s",
 					 how_to_give_up(run))));
 }
@@ -205,13 +196,13 @@ check_resumption(const Call *call, const HtableRun *run)
 				 errdetail("A run belongs to the exact text of its statement, and to its role."),
 				 errhint("If htable_batch_runs lists no run of it, the statement is complete, has not begun, or was "
 						 "given up.")));
+	if (run->id != 0)
+		refuse_run_of_other_origin(call, run);
 	if (!call->resumes && run->id != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this statement has an unfinished run"),
 				 errhint("To change its remaining rows, add resume => true. %s", how_to_give_up(run))));
-	if (call->resumes)
-		refuse_run_of_other_origin(call, run);
 }
 
 static void
@@ -334,12 +325,6 @@ change_next_batch(void *arg)
 	htable_current_batch.arg = call;
 }
 
-static bool
-is_worth_retrying(const ErrorData *error)
-{
-	return error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE || error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED;
-}
-
 static void
 change_all_batches(Call *call)
 {
@@ -355,7 +340,7 @@ change_all_batches(Call *call)
 		htable_progress_report("changing rows", call->run.rows_changed, call->run.rows_changed + left);
 		error = try_step(change_next_batch, call);
 		fruitless = call->run.rows_left < left ? 0 : fruitless + 1;
-		if (error != NULL && (!is_worth_retrying(error) || fruitless > MAX_FRUITLESS_TRANSACTIONS))
+		if (error != NULL && (!htable_is_worth_retrying(error) || fruitless > MAX_FRUITLESS_TRANSACTIONS))
 			ReThrowError(error);
 		if (!call->is_at_end && fruitless > MAX_FRUITLESS_TRANSACTIONS)
 			ereport(ERROR,
@@ -466,18 +451,14 @@ work_on_run(void *arg)
 Datum
 htable_in_batches(PG_FUNCTION_ARGS)
 {
-	Call		call = {.resumes = !PG_ARGISNULL(1) && PG_GETARG_BOOL(1),.max_rows = MAX_BATCH_ROWS};
-	TupleDesc	columns;
+	Call		call = {
+		htable_begin_batches(fcinfo, "htable_in_batches"), !PG_ARGISNULL(1) && PG_GETARG_BOOL(1),
+		.max_rows = MAX_BATCH_ROWS
+	};
 
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("argument \"statement\" must not be null")));
-	call.statement = text_to_cstring(PG_GETARG_TEXT_PP(0));
-	PreventCommandIfReadOnly("htable_in_batches()");
-	htable_procedure_begin(fcinfo, "htable_in_batches");
 	take_step(check_statement, &call);
-	htable_run_alone(psprintf("%u %u %s", GetUserId(), call.target.relid, call.statement), work_on_run, &call);
-	htable_end_batches();
-	(void) get_call_result_type(fcinfo, NULL, &columns);
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(columns), (Datum[]) {Int64GetDatum(call.run.rows_changed)},
-											 (bool[]) {false}));
+	if (OidIsValid(call.target.relid))
+		htable_run_alone(psprintf("%u %u %s", GetUserId(), call.target.relid, call.statement), false, work_on_run,
+						 &call);
+	return htable_end_batches(fcinfo, (Datum[]) {Int64GetDatum(call.run.rows_changed)});
 }

@@ -45,6 +45,20 @@ htable_journal_entries_of_run(const HtableRun *run)
 	return found;
 }
 
+void
+htable_remove_entries_of_run(const HtableRun *run)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_journal_entries_of_run(run))
+	{
+		const HtableIncompleteCommit *kept = htable_journal_read_entry(*(int64 *) lfirst(lc), true);
+
+		if (kept != NULL)
+			htable_journal_remove(kept);
+	}
+}
+
 static bool
 writes_table(const HtableJournalRow *row, const char *table_name)
 {

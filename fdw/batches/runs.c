@@ -6,29 +6,22 @@
  * changes the keys of a run locks that first, as its deletion does.
  */
 #include "batches.h"
+#include "fdw/ddl/alter/alter.h"
 #include "fdw/write/journal/journal.h"
+#include "fdw/xact/redo/redo.h"
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "catalog/pg_authid.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 
-#define RUN_COLUMNS		9
+#define RUN_COLUMNS		10
 #define KEYS_TABLE		"htable_batch_keys"
 #define KEYS_COLUMNS	4
 
-#define MAX_PARAMETERS	5
-
-typedef struct Parameter
-{
-	Oid			type;			/* InvalidOid after the last one. */
-	Datum		value;
-} Parameter;
-
-#define PARAMETERS(...)	(const Parameter[]) {__VA_ARGS__, {InvalidOid}}
 #define BIGINT(value)	{INT8OID, Int64GetDatum(value)}
 
 /* Locks one of the tables, and returns its qualified name.  GRANT ALL would let a user's trigger run as a superuser. */
@@ -53,75 +46,92 @@ lock_table(const char *name, int ncolumns)
 #define RUNS	lock_table(HTABLE_BATCH_RUNS_TABLE, RUN_COLUMNS)
 #define KEYS	lock_table(KEYS_TABLE, KEYS_COLUMNS)
 
-/* Runs a statement, and returns the columns of its first row in the current memory context, or NULL if it has none. */
-static Datum *
-execute(const char *sql, const Parameter *parameters)
+static List *
+execute(const char *sql, const HtableParameter *parameters)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	int			level = htable_use_neutral_settings();
-	Oid			types[MAX_PARAMETERS];
-	Datum		values[MAX_PARAMETERS];
-	Datum	   *row = NULL;
-	int			n = 0;
+	List	   *rows;
 	Oid			role;
 	int			security;
 
-	for (; OidIsValid(parameters[n].type); n++)
-	{
-		types[n] = parameters[n].type;
-		values[n] = parameters[n].value;
-	}
 	GetUserIdAndSecContext(&role, &security);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_RESTRICTED_OPERATION);
-	SPI_connect();
-	if (SPI_execute_with_args(sql, n, types, values, NULL, false, 0) < 0)
-		elog(ERROR, "could not execute \"%s\"", sql);
-	MemoryContextSwitchTo(caller);
-	if (SPI_tuptable != NULL && SPI_processed > 0)
-	{
-		TupleDesc	columns = SPI_tuptable->tupdesc;
-
-		row = palloc_array(Datum, columns->natts);
-		heap_deform_tuple(heap_copytuple(SPI_tuptable->vals[0]), columns, row, palloc_array(bool, columns->natts));
-	}
-	SPI_finish();
+	rows = htable_execute_with(sql, parameters);
 	SetUserIdAndSecContext(role, security);
-	AtEOXact_GUC(false, level);
-	return row;
+	return rows;
+}
+
+/* Returns the columns of the statement's first row, or NULL if it has none. */
+static const Datum *
+execute_for_row(const char *sql, const HtableParameter *parameters)
+{
+	List	   *rows = execute(sql, parameters);
+
+	return rows != NIL ? linitial(rows) : NULL;
 }
 
 /* ---- runs ---- */
 
-/* A foreign table that is declared again keeps the runs of its HBase table. */
+static List *
+find_runs(const char *condition, const HtableParameter *parameters)
+{
+	List	   *runs = NIL;
+	ListCell   *lc;
+
+	foreach(lc, execute(psprintf("SELECT id, rows_changed, rows_left,"
+								 " (SELECT coalesce(max(batch), 0) FROM %s WHERE run = id), origin, target, statement,"
+								 " server FROM %s WHERE %s", KEYS, RUNS, condition), parameters))
+	{
+		const Datum *row = lfirst(lc);
+		HtableRun  *run = palloc_object(HtableRun);
+
+		*run = (HtableRun) {
+			DatumGetInt64(row[0]), DatumGetInt64(row[1]), DatumGetInt64(row[2]), DatumGetInt64(row[3]),
+			TextDatumGetCString(row[4]), DatumGetObjectId(row[5]), TextDatumGetCString(row[6]),
+			TextDatumGetCString(row[7])
+		};
+		runs = lappend(runs, run);
+	}
+	return runs;
+}
+
+/* The run of a dropped foreign table is found too, lest a new declaration change its rows again. */
 HtableRun
 htable_find_run(Oid target, const char *statement)
 {
-	const Datum *row = execute(psprintf("SELECT id, rows_changed, rows_left,"
-										" (SELECT coalesce(max(batch), 0) FROM %s WHERE run = id), origin FROM %s"
-										" WHERE statement = $2 AND caller = $3 AND (target = $1 OR"
-										" split_part(origin, ' ', 1) = $4 AND"
-										" NOT EXISTS (SELECT FROM pg_class WHERE oid = target))", KEYS, RUNS),
-							   PARAMETERS({OIDOID, ObjectIdGetDatum(target)}, {TEXTOID, CStringGetTextDatum(statement)},
-										  {OIDOID, ObjectIdGetDatum(GetUserId())},
-										  {TEXTOID, CStringGetTextDatum(htable_hbase_table_of(target))}));
+	List	   *runs = find_runs("statement = $2 AND caller = $3 AND (target = $1 OR split_part(origin, ' ', 1) = $4"
+								 " AND NOT EXISTS (SELECT FROM pg_class WHERE oid = target))",
+								 HTABLE_PARAMETERS({OIDOID, ObjectIdGetDatum(target)}, HTABLE_TEXT(statement),
+											{OIDOID, ObjectIdGetDatum(GetUserId())},
+											HTABLE_TEXT(htable_hbase_table_of(target))));
 
-	if (row == NULL)
-		return (HtableRun) {0};
-	return (HtableRun) {
-		DatumGetInt64(row[0]), DatumGetInt64(row[1]), DatumGetInt64(row[2]), DatumGetInt64(row[3]),
-		TextDatumGetCString(row[4])
-	};
+	return runs != NIL ? *(HtableRun *) linitial(runs) : (HtableRun) {0};
+}
+
+List *
+htable_find_runs_of_loads(Oid target)
+{
+	return find_runs("target = $1 AND server <> ''", HTABLE_PARAMETERS({OIDOID, ObjectIdGetDatum(target)}));
+}
+
+char *
+htable_origin_of_run(Oid target)
+{
+	return psprintf("%s " UINT64_FORMAT " %u %u " INT64_FORMAT,
+					htable_is_hbase_foreign_table(target) ? htable_hbase_table_of(target) : "", GetSystemIdentifier(),
+					MyDatabaseId, GetWALInsertionTimeLine(), htable_directory_copied_at());
 }
 
 HtableRun
-htable_create_run(Oid target, const char *statement, const char *origin)
+htable_create_run(Oid target, const char *statement, const char *server)
 {
-	HtableRun	run = {(int64) U64FromFullTransactionId(GetTopFullTransactionId()),.origin = origin};
+	HtableRun	run = {
+		(int64) U64FromFullTransactionId(GetTopFullTransactionId()),.origin = htable_origin_of_run(target),
+		target, statement, server
+	};
 
-	(void) execute(psprintf("INSERT INTO %s VALUES ($1, $2, $3, $4, now(), pg_backend_pid(), 0, 0, $5)", RUNS),
-				   PARAMETERS(BIGINT(run.id), {OIDOID, ObjectIdGetDatum(target)},
-							  {TEXTOID, CStringGetTextDatum(statement)}, {OIDOID, ObjectIdGetDatum(GetUserId())},
-							  {TEXTOID, CStringGetTextDatum(origin)}));
+	(void) execute(psprintf("INSERT INTO %s VALUES ($1, $2, $3, $4, now(), pg_backend_pid(), 0, 0, $5, $6)", RUNS),
+				   HTABLE_PARAMETERS(BIGINT(run.id), {OIDOID, ObjectIdGetDatum(target)}, HTABLE_TEXT(statement),
+							  {OIDOID, ObjectIdGetDatum(GetUserId())}, HTABLE_TEXT(run.origin), HTABLE_TEXT(server)));
 	return run;
 }
 
@@ -129,16 +139,16 @@ void
 htable_delete_run(const HtableRun *run)
 {
 	(void) lock_table(KEYS_TABLE, KEYS_COLUMNS);
-	(void) execute(psprintf("DELETE FROM %s WHERE id = $1", RUNS), PARAMETERS(BIGINT(run->id)));
+	(void) execute(psprintf("DELETE FROM %s WHERE id = $1", RUNS), HTABLE_PARAMETERS(BIGINT(run->id)));
 }
 
 void
 htable_count_rows_of_run(HtableRun *run, int64 changed, int64 left)
 {
-	const Datum *row = execute(psprintf("UPDATE %s SET rows_changed = rows_changed + $2, rows_left = rows_left + $3,"
-										" pid = pg_backend_pid() WHERE id = $1"
-										" RETURNING rows_changed, rows_left", RUNS),
-							   PARAMETERS(BIGINT(run->id), BIGINT(changed), BIGINT(left)));
+	const Datum *row = execute_for_row(psprintf("UPDATE %s SET rows_changed = rows_changed + $2,"
+												" rows_left = rows_left + $3, pid = pg_backend_pid() WHERE id = $1"
+												" RETURNING rows_changed, rows_left", RUNS),
+									   HTABLE_PARAMETERS(BIGINT(run->id), BIGINT(changed), BIGINT(left)));
 
 	if (row == NULL)
 	{
@@ -165,7 +175,7 @@ htable_add_batch(HtableRun *run, const List *keys, bool is_unknown)
 	foreach(lc, keys)
 		accumArrayResult(array, PointerGetDatum(lfirst(lc)), false, BYTEAOID, CurrentMemoryContext);
 	(void) execute(psprintf("INSERT INTO %s VALUES ($1, $2, $3, $4)", KEYS),
-				   PARAMETERS(BIGINT(run->id), BIGINT(++run->last_batch), {BOOLOID, BoolGetDatum(is_unknown)},
+				   HTABLE_PARAMETERS(BIGINT(run->id), BIGINT(++run->last_batch), {BOOLOID, BoolGetDatum(is_unknown)},
 							  {BYTEAARRAYOID, makeArrayResult(array, CurrentMemoryContext)}));
 }
 
@@ -173,15 +183,16 @@ void
 htable_delete_batch(const HtableRun *run, const HtableBatch *batch)
 {
 	(void) execute(psprintf("DELETE FROM %s WHERE run = $1 AND batch = $2", KEYS),
-				   PARAMETERS(BIGINT(run->id), BIGINT(batch->number)));
+				   HTABLE_PARAMETERS(BIGINT(run->id), BIGINT(batch->number)));
 }
 
 HtableBatch
 htable_first_batch(const HtableRun *run, int64 from, bool is_unknown)
 {
-	const Datum *row = execute(psprintf("SELECT batch, row_keys FROM %s WHERE run = $1 AND batch >= $2"
-										" AND is_unknown = $3 ORDER BY batch LIMIT 1", KEYS),
-							   PARAMETERS(BIGINT(run->id), BIGINT(from), {BOOLOID, BoolGetDatum(is_unknown)}));
+	const Datum *row = execute_for_row(psprintf("SELECT batch, row_keys FROM %s WHERE run = $1 AND batch >= $2"
+												" AND is_unknown = $3 ORDER BY batch LIMIT 1", KEYS),
+									   HTABLE_PARAMETERS(BIGINT(run->id), BIGINT(from),
+														 {BOOLOID, BoolGetDatum(is_unknown)}));
 	HtableBatch batch = {0};
 	Datum	   *keys;
 

@@ -3,14 +3,46 @@
  *		The transactions of a procedure that works in batches, and the statement that each of them runs.
  */
 #include "batches.h"
+#include "fdw/write/modify/modify.h"
 
 #include "access/xact.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
 #include "executor/spi.h"
+#include "funcapi.h"
 #include "miscadmin.h"
 #include "tcop/tcopprot.h"
+#include "utils/builtins.h"
 #include "utils/snapmgr.h"
+
+#define MAX_PARAMETERS	7
+
+const char *
+htable_begin_batches(FunctionCallInfo fcinfo, const char *name)
+{
+	const char *statement;
+
+	if (PG_ARGISNULL(0))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("argument \"statement\" must not be null")));
+	statement = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	PreventCommandIfReadOnly(psprintf("%s()", name));
+	htable_procedure_begin(fcinfo, name);
+	return statement;
+}
+
+Datum
+htable_end_batches(FunctionCallInfo fcinfo, Datum *results)
+{
+	TupleDesc	columns;
+
+	htable_progress_report(NULL, 0, 0);
+	/* A procedure that has made the call goes on at the session's isolation level. */
+	if (XactIsoLevel != DefaultXactIsoLevel)
+		SPI_commit();
+	SPI_finish();
+	(void) get_call_result_type(fcinfo, NULL, &columns);
+	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(columns), results, (bool[]) {false, false}));
+}
 
 typedef struct Work
 {
@@ -24,7 +56,6 @@ do_work(void *arg)
 	const Work *work = arg;
 	int			level = NewGUCNestLevel();
 
-	htable_override_setting("htable_fdw.write_mode", "transaction");
 	PushActiveSnapshot(GetTransactionSnapshot());
 	work->run(work->arg);
 	PopActiveSnapshot();
@@ -69,12 +100,27 @@ htable_try_transaction(void (*work) (void *), void *arg)
 }
 
 void
-htable_run_alone(const char *name, void (*work) (void *), void *arg)
+htable_take_step(void (*work) (void *), void *arg)
+{
+	ErrorData  *error = htable_try_transaction(work, arg);
+
+	if (error != NULL)
+		ReThrowError(error);
+}
+
+bool
+htable_is_worth_retrying(const ErrorData *error)
+{
+	return error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE || error->sqlerrcode == ERRCODE_T_R_DEADLOCK_DETECTED;
+}
+
+void
+htable_run_alone(const char *name, bool waits, void (*work) (void *), void *arg)
 {
 	LOCKTAG		tag = htable_lock_tag(HTABLE_LOCK_CLASS_BATCHES, MyDatabaseId,
 									  hash_bytes_extended((const unsigned char *) name, (int) strlen(name), 0));
 
-	if (LockAcquire(&tag, ExclusiveLock, true, true) == LOCKACQUIRE_NOT_AVAIL)
+	if (LockAcquire(&tag, ExclusiveLock, true, !waits) == LOCKACQUIRE_NOT_AVAIL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("another session is already running this statement"),
@@ -91,14 +137,38 @@ htable_run_alone(const char *name, void (*work) (void *), void *arg)
 	PG_END_TRY();
 }
 
-void
-htable_end_batches(void)
+List *
+htable_execute_with(const char *sql, const HtableParameter *parameters)
 {
-	htable_progress_report(NULL, 0, 0);
-	/* A procedure that has made the call goes on at the session's isolation level. */
-	if (XactIsoLevel != DefaultXactIsoLevel)
-		SPI_commit();
+	MemoryContext caller = CurrentMemoryContext;
+	int			level = htable_use_neutral_settings();
+	Oid			types[MAX_PARAMETERS];
+	Datum		values[MAX_PARAMETERS];
+	List	   *rows = NIL;
+	int			n = 0;
+
+	for (; OidIsValid(parameters[n].type); n++)
+	{
+		types[n] = parameters[n].type;
+		values[n] = parameters[n].value;
+	}
+	/* A policy that hides rows must be an error. */
+	htable_override_setting("row_security", "off");
+	SPI_connect();
+	if (SPI_execute_with_args(sql, n, types, values, NULL, false, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", sql);
+	MemoryContextSwitchTo(caller);
+	for (uint64 i = 0; SPI_tuptable != NULL && i < SPI_processed; i++)
+	{
+		TupleDesc	columns = SPI_tuptable->tupdesc;
+		Datum	   *row = palloc_array(Datum, columns->natts);
+
+		heap_deform_tuple(heap_copytuple(SPI_tuptable->vals[i]), columns, row, palloc_array(bool, columns->natts));
+		rows = lappend(rows, row);
+	}
 	SPI_finish();
+	AtEOXact_GUC(false, level);
+	return rows;
 }
 
 /* ---- the statement ---- */
@@ -172,6 +242,13 @@ htable_start_batch_statement(Query *query, const char *statement)
 	htable_current_batch.plan = plan;
 	ExecutorStart(desc, 0);
 	return desc;
+}
+
+void
+htable_refuse_other_write_mode(const ResultRelInfo *result, HtableWriteMode mode)
+{
+	if (((const HtableModify *) result->ri_FdwState)->mode != mode)
+		htable_refuse_batches("Another role's view keeps its table in another write mode.");
 }
 
 int64

@@ -55,8 +55,6 @@ sub differences
 sub compare
 {
 	my ($kind, $sql, $settings) = @_;
-	# Without a partition in its plan, a statement is refused.
-	$sql =~ s/\bfalse\b/n < 0/g if $kind eq 'parent';
 	$db->do("SET search_path = ${kind}_twin, public");
 	my $wanted = $db->do($sql) + 0;
 	$db->do("SET search_path = $kind, public; $settings");
@@ -98,7 +96,7 @@ for my $kind (@kinds)
 $db->do('SET search_path = shared, public');
 $db->do('CREATE FOREIGN TABLE alias (a int, id int, n int) SERVER hbase'
 	. " OPTIONS (table_name '@{[ $t->table('shared') ]}', family 'd', key 'a, id', encoding 'binary');"
-	. 'CREATE TABLE parent (LIKE t) PARTITION BY LIST (a)');
+	. 'CREATE TABLE parent (LIKE t) PARTITION BY LIST (a); CREATE TABLE child PARTITION OF parent DEFAULT');
 for ('UPDATE t SET n = (SELECT max(n) FROM t) + 1', 'UPDATE t SET n = (SELECT max(n) FROM alias) + 1',
 	'UPDATE t SET n = top() + 1', 'UPDATE t SET n = t.n + b.n FROM t b WHERE b.id = t.id - 100',
 	'UPDATE t SET id = id + 10000', 'WITH note AS (INSERT INTO audit VALUES (1)) UPDATE t SET n = n + 1',

@@ -58,9 +58,14 @@ $clerk->do('CREATE TRIGGER spy BEFORE UPDATE ON htable_batch_runs FOR EACH ROW'
 	. ' EXECUTE FUNCTION suppress_redundant_updates_trigger()');
 is(outcome($clerk, call_of($add, 1)), 'SQLSTATE 55000', "a user's trigger does not run as a superuser");
 $pg->run('DROP TRIGGER spy ON htable_batch_runs');
-$pg->run('DROP FOREIGN TABLE t', $declare, 'GRANT ALL ON t TO clerk, other');
-is(outcome($clerk, call_of($add)), 'SQLSTATE 55000', 'a table that is declared again keeps its run');
 is(outcome($clerk, call_of($add, 1)) . ' ' . counts() . runs(), '2500 1,2500', 'resuming changes the other rows');
+
+$pg->run('UPDATE t SET n = 0', 'UPDATE step SET d = -(id / 2500)');
+outcome($clerk, call_of($add));
+$pg->run('UPDATE step SET d = 0', 'DROP FOREIGN TABLE t', $declare, 'GRANT ALL ON t TO clerk, other');
+is(join(' ', map { state_of($clerk, call_of($add, $_)) } 0, 1) . ' ' . counts(), '55000 55000 0,500; 1,2000',
+	'a table that is declared again neither repeats nor resumes the run');
+$pg->run('DELETE FROM htable_batch_runs', 'UPDATE t SET n = 1');
 
 $pg->run('REVOKE SELECT ON t FROM other', 'GRANT SELECT (n) ON t TO other');
 is(outcome($other, call_of('UPDATE t SET n = n + 1')), 'SQLSTATE 42501', 'the caller must be able to read the key');

@@ -138,18 +138,21 @@ for my $layout ('days', $ENV{HTABLE_TEST_ALL} ? 'months' : ())
 		for qw(s3 hdfs);
 }
 
-# ---- the manual's recipe ----
+# ---- a statement that records the files that it loads ----
 
-my ($declarations, $load) = do { local (@ARGV, $/) = "$FindBin::RealBin/../../docs/guide/files.md"; <> }
-	=~ /# Loading only new.*?```sql\n(.*?)(WITH.*?)```/s;
+my $load = 'WITH new AS (INSERT INTO done SELECT * FROM listing ON CONFLICT DO NOTHING RETURNING file)'
+	. ' INSERT INTO person SELECT id, nama, umur FROM arrived WHERE (file IN (SELECT file FROM new)) IS TRUE';
 $lake->declare("id text, nama text, umur int, file text OPTIONS (column ':file')", "path 'landing', format 'jsonl'");
-$db->do('CREATE TABLE person (id text, nama text, umur int);' . $declarations =~ s/\.avro//r);
+$db->do('CREATE TABLE person (id text, nama text, umur int);'
+	. ' CREATE FOREIGN TABLE listing (file text, size bigint, modified timestamptz)'
+	. q{ SERVER lake OPTIONS (path 'landing/*/*', format 'list');}
+	. ' CREATE TABLE done (LIKE listing, UNIQUE NULLS NOT DISTINCT (file, size, modified))');
 for ([ 'new', 1, 100, 1 ], [ 'unchanged', 1, 100, 0 ], [ 'longer', 10, 100, 1 ], [ 'newer', 20, 200, 1 ])
 {
 	my ($what, $age, $time, $rows) = @$_;
 	utime $time, $time,
 		$lake->directory . '/' . $lake->put('landing/day/000000_0', qq({"id": "p1", "nama": "a", "umur": $age}\n));
-	is(0 + $db->do($load), $rows, "the recipe loads $rows rows of a file that is $what");
+	is(0 + $db->do($load), $rows, "the statement loads $rows rows of a file that is $what");
 }
 
 $db->disconnect;

@@ -105,7 +105,7 @@ subtest 'a healthy server' => sub {
 subtest 'runs in batches' => sub {
 	my $runner = $pg->session;
 	my $statement = q{UPDATE item SET n = n + 1 WHERE id::text <> 'x'};
-	$pg->db->do(q{INSERT INTO htable_batch_runs VALUES (7, 'item', $1, 'writer', now(), $2, 30, 0, '')}, undef,
+	$pg->db->do(q{INSERT INTO htable_batch_runs VALUES (7, 'item', $1, 'writer', now(), $2, 30, 0, '', '')}, undef,
 		$statement, $runner->{pg_pid});
 	my $call = 'CALL htable_in_batches(' . $runner->quote($statement) . ', resume => true)';
 	like(raised(), qr/\Aunfinished run \| run 7 on item \| .* 30 .* \| As role writer, run \Q$call\E.*\z/,

@@ -74,7 +74,7 @@ sub renumbered
 
 sub run_load
 {
-	return psql(@_, '-v', "storage=file://$dir", '-v', 'staging=file://' . HTableBulk::root(), '-f',
+	return psql('-v', "storage=file://$dir", '-v', 'staging=file://' . HTableBulk::root(), '-f',
 		"$example/load.sql");
 }
 
@@ -99,14 +99,12 @@ sub rows
 sub bad_lines
 {
 	my $column = $_[0] // 'line';
-	return $db->selectrow_array("SELECT string_agg(${column}::text, ' ' ORDER BY number) FROM landing.member_read"
-		. " WHERE problem IS NOT NULL");
+	return $db->selectrow_array("SELECT string_agg(${column}::text, ' ' ORDER BY number) FROM library.rejected_member"
+		. ' WHERE landed = (SELECT max(modified) FROM library.htable_loaded_files)');
 }
 
-run_load('-v', 'since=2025-06-02');
-is($db->selectrow_array("SELECT string_agg(DISTINCT day::text, ' ') FROM landing.member_read"), '2025-06-02 2025-06-03',
-	'a load can begin at a day');
 run_load();
+is(join(' ', (run_load())[0] =~ /^ +(\d+) \| +(\d+)$/mg), '0 0 0 0 0 0', 'a second load reads no file');
 my $of_all_days = rows();
 
 my $clean = join '', map { content("$_/members.jsonl", ':encoding(UTF-8)') } @days;
@@ -194,9 +192,10 @@ sub is_refused
 	is(rows(), '', '... and nothing of it is loaded');
 }
 
-is_refused('UTF-16 without a byte-order mark', qr/ERROR: +text has a zero byte.*utf16le.*line 1 /s, $clean, 'UTF-16LE');
-is_refused('Windows-1252', qr/ERROR: +invalid byte sequence.*Windows-1252.*line 2 /s, $clean, 'cp1252');
-is_refused('an array that is cut off', qr/ERROR: +file is cut short.*CONTEXT: .*line 5 /s,
+is_refused('UTF-16 without a byte-order mark', qr/WARNING: .*: text has a zero byte.*line 1 .*utf16le/s, $clean,
+	'UTF-16LE');
+is_refused('Windows-1252', qr/WARNING: .*: invalid byte sequence.*line 2 .*Windows-1252/s, $clean, 'cp1252');
+is_refused('an array that is cut off', qr/WARNING: .*: file is cut short.*line 5 /s,
 	"[\n" . join(",\n", map { $json->encode($_) } @records[0 .. 2]) . ",\n{\"id\": \"bdo");
 
 ($said, $failed) = load(join "\n", '{"id":"bdo-0001","updated":"2024-01-02T00:00:00Z","born":1961.5}',

@@ -37,7 +37,7 @@ my $files = File::Temp->newdir;
 my $storage = HTableFakeStorage->start($files);
 
 # The blocks that do not run here: for each page, a text in the block and the reason.
-my %NOT_RUN = ();
+my %NOT_RUN = (files => { 'cron.schedule' => 'the sandbox has no pg_cron' });
 $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 	unless $pg->value("SELECT count(*) FROM pg_available_extensions WHERE name = 'postgres_fdw'");
 
@@ -230,7 +230,8 @@ sub check_session
 	# Append a semicolon to each code block, so that psql also runs a last statement that has none.
 	write_file("$files/script", "\\cd '$fixtures'\n", map { "$_->{sql};\n\\echo END OF BLOCK\n" } @steps);
 	open my $psql, '-|', 'sh', '-c', 'exec psql "$@" <"$0" 2>&1', "$files/script", qw(-Xq -U postgres -p 5432 -d app),
-		'-h', "$pg->{home}", '-v', "quorum=$ENV{HTABLE_QUORUM}", '-v', "page=$name/", '-v', "demo=$files/demo.sql"
+		'-h', "$pg->{home}", '-v', "quorum=$ENV{HTABLE_QUORUM}", '-v', "page=$name/", '-v', "demo=$files/demo.sql",
+		'-v', "storage=file://$files"
 		or die "psql: $!\n";
 	my @outputs = split /^END OF BLOCK\n/m, do { local $/; readline $psql }, -1;
 	ok(close($psql) && @outputs == @steps + 1, "the session of $page reaches its end");

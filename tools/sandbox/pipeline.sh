@@ -177,7 +177,7 @@ pipeline_load() {
     pipeline_is "every member of the landing file is there" \
         "$(pipeline_value 'SELECT count(*), count(email), min(born), max(born) FROM library.member')" '360|276|1940|2009'
     pipeline_is "bad lines are told, and only they are left out" \
-        "$(pipeline_value 'SELECT string_agg(extract(day FROM day) || $$:$$ || line, $$ $$ ORDER BY day, number) FROM landing.member_read WHERE problem IS NOT NULL')" \
+        "$(pipeline_value 'SELECT string_agg(extract(day FROM day) || $$:$$ || line, $$ $$ ORDER BY day, number) FROM library.rejected_member')" \
         '1:101 1:102 2:64 2:65'
     pipeline_is "names outside of ASCII come through Avro and HBase" \
         "$(pipeline_value "SELECT count(*) FROM library.loan WHERE author = '夏目 漱石' AND title = '吾輩は猫である'")" \

@@ -24,6 +24,11 @@ typedef struct HtableCurrentBatch
 	int			nkeys;
 	Index		target;			/* In the plan's range table. */
 
+	/* For a load, the HtableFileEntries that the statement reads, or none if it is only to list them, and its scan. */
+	bool		reads_files;
+	List	   *files;
+	ForeignScanState *file_scan;
+
 	/*
 	 * If this is set, COMMIT leaves out the rows that other writers have changed.  It then passes their keys, as bytea
 	 * Datums, to this function, after its last write and before the commit record.

@@ -31,7 +31,7 @@ PG_FUNCTION_INFO_V1(htable_commit_finish);
 PG_FUNCTION_INFO_V1(htable_commit_forget);
 
 #define COPIED_DATA_DIRECTORY	"The data directory has been copied or restored since the entry was written."
-#define NEEDED_BY_RUN			"It belongs to an unfinished run of htable_in_batches."
+#define NEEDED_BY_RUN			"It belongs to an unfinished run of htable_in_batches or htable_load_new_files."
 
 /* The columns of one foreign table that the current role may see. */
 typedef struct VisibleColumns
