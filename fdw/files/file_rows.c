@@ -301,8 +301,8 @@ void
 htable_file_rows_end(HtableFileRows *rows)
 {
 	htable_file_rows_open(rows, NULL, 0, 0);
-	htable_warn_of_missing_fields(rows->census);
 	htable_show_in_process_title(NULL);
+	htable_report_missing_fields(rows->census);
 	if (rows->read.tolerated > 0 && !rows->read.table->shows_errors)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),

@@ -203,6 +203,16 @@ reject_duplicate_union_branches(const rc_avro_type *branches)
 	}
 }
 
+static int
+count_record_branches(const rc_avro_type *type)
+{
+	int			n = 0;
+
+	for (int i = 0; type->kind == RC_AVRO_UNION && i < type->count; i++)
+		n += type->parts[i]->kind == RC_AVRO_RECORD;
+	return n;
+}
+
 static void *
 avro_begin(HtableFileReadState *read)
 {
@@ -215,6 +225,8 @@ avro_begin(HtableFileReadState *read)
 	if (!read_avro_file_header(read, reader))
 		return reader;
 	reader->row_type = schema_root_as_record(reader->root);
+	if (count_record_branches(reader->row_type) > 1)
+		htable_mark_fields_optional(read->index->census);
 	if (reader->row_type->kind == RC_AVRO_UNION)
 		reject_duplicate_union_branches(reader->row_type);
 	if (reader->row_type->is_ambiguous || read->table->record != NULL || read->table->rel == NULL)

@@ -174,6 +174,23 @@ for ([ $decimal, sized("\x7d"), logical('bytes', 'decimal', '"precision": 9, "sc
 	like($avro->answer, $expected, "an imported column does not round a later $later_schema");
 }
 
+# Returns the schema of a record whose fields are all of type int.
+sub record_of_ints
+{
+	my ($name, @fields) = @_;
+	return qq({"type": "record", "name": "$name", "fields": [)
+		. join(', ', map {qq({"name": "$_", "type": "int"})} @fields) . ']}';
+}
+
+$avro->declare('one.avro', 'id int, zip int');
+$avro->put('one.avro', header(record_of_ints(qw(r id postcode))) . block(1, long(1) . long(2)));
+like($avro->answer, qr/^22P04 .*column "zip".*not used: "postcode"/s, 'a renamed field is an error');
+$avro->put('one.avro', header(record_of_ints(qw(r id))) . block(1, long(1)));
+is($avro->answer, '1|NULL', '... unlike one that is only missing');
+$avro->put('one.avro', header('[' . record_of_ints(qw(a id zip)) . ', ' . record_of_ints(qw(b id floor)) . ']')
+	. block(1, long(1) . long(1) . long(2)));
+is($avro->answer, '1|NULL', '... or that belongs to another branch of a union');
+
 my $list = '{"type": "record", "name": "l", "fields": [{"name": "value", "type": ["null", "l"]}]}';
 my $deflated = substr compress(long(1)), 2, -1;
 my $doubling = '"null"';

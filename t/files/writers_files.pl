@@ -36,9 +36,22 @@ sub check
 # ---- names ----
 
 my $two = 'id int, t text';
-check('a column without a field gets a warning', $_->[0], $_->[1], $two, '',
-	qr/^1\|~ WARNING: no record .*column "t" .*not used: "Title"/)
-	for [ 'a.csv', "id,Title\n1,a\n" ], [ 'a.json', '{"id":1,"Title":"a"}' ];
+check('a renamed CSV field is an error', 'a.csv', "id,Title\n1,a\n", $two, '',
+	qr/^22P04 .*no record .*column "t" .*not used: "Title".*option "column".*on_bad_value 'null'/);
+is(told('SELECT id FROM arrived'), '1', '... if the query needs it');
+like(told('ANALYZE arrived; SELECT 1'), qr/^1 WARNING: no record .*"Title"/, '... but ANALYZE only warns');
+check("... and so does on_bad_value 'null'", 'a.csv', undef, @$_, qr/^1\|~ WARNING: no record .*"Title"/)
+	for [ $two, "on_bad_value 'null'" ], [ "id int, t text OPTIONS (on_bad_value 'null')", '' ];
+check('... unless it is of another column', 'a.csv', undef, "id int OPTIONS (on_bad_value 'null'), t text", '',
+	qr/^22P04 /);
+$db->do('CREATE TABLE stored (id int PRIMARY KEY, t text)');
+$db->do("INSERT INTO stored VALUES (1, 'kept')");
+told('INSERT INTO stored TABLE arrived ON CONFLICT (id) DO UPDATE SET t = EXCLUDED.t');
+is(told('TABLE stored'), '1|kept', 'an upsert from such a file erases nothing');
+check('a file that only lacks a column gets a warning', 'a.csv', $_, $two, '', qr/^1\|~ WARNING(?!.*not used)/)
+	for "id\n1\n", ",id\n0,1\n", "id,\n1,\n";
+check('so does a renamed JSON field, since members are optional', 'a.json', '{"id":1,"Title":"a"}', $two, '',
+	qr/^1\|~ WARNING: no record .*column "t" .*not used: "Title"/);
 is(told('SELECT id FROM arrived'), '1', '... if the query needs it');
 check('... and so does an attribute', 'a.json', '{"p":{"town":"x","zip":1}}', 'p place', '',
 	qr/WARNING.*"p.city".*"town"/);
@@ -61,7 +74,7 @@ for my $workers ("parallel_workers '0'", "parallel_workers '2'")
 	$lake->put('many/renamed.csv', '');
 	check("an added field gets no warning, $workers", 'many/*.csv', undef, $two, $workers, '1', $query);
 	$lake->put('many/renamed.csv', "id,x,title\n1,2,a\n");
-	like(told($query), qr/^1 WARNING: some files .*not used: "title"\.(?!.*WARNING)/, '... and a renamed one gets one');
+	like(told($query), qr/^22P04 ERROR: some files .*not used: "title"\.(?!.*WARNING)/, '... and a renamed one fails');
 }
 like(told('EXPLAIN SELECT count(t) FROM arrived'), qr/Parallel Foreign Scan/,
 	'... which the workers have found together');
