@@ -3,7 +3,8 @@
  *		Matches the names of columns with those of a record's fields.
  *
  * An exact match always wins.  Otherwise names are folded: letter case does not count, and a space or a hyphen equals
- * an underscore.  Such a match counts only if it is unique among both the columns and the fields.
+ * an underscore.  Such a match counts only if it is unique among both the columns and the fields.  A field without a
+ * name is called like those of a file without a header, such as "column1".
  */
 #include "files.h"
 
@@ -17,6 +18,8 @@
 
 /* Hash slots per column name; enough that a lookup rarely needs a second probe. */
 #define HASH_SLOTS_PER_COLUMN_NAME	16
+
+#define NUMBERED_NAME_PREFIX		"column"
 
 typedef struct HtableColumnFieldName
 {
@@ -76,6 +79,36 @@ htable_names_match(rc_bytes a, rc_bytes b)
 			return false;
 	}
 	return a.len == b.len;
+}
+
+static bool
+has_matching_name(const rc_bytes *names, int n, rc_bytes name)
+{
+	CHECK_FOR_INTERRUPTS();
+	for (int i = 0; i < n; i++)
+	{
+		if (htable_names_match(names[i], name))
+			return true;
+	}
+	return false;
+}
+
+rc_bytes
+htable_numbered_field_name(int number, const rc_bytes *names, int n)
+{
+	char	   *name = psprintf(NUMBERED_NAME_PREFIX "%d", number);
+
+	for (int i = 2; has_matching_name(names, n, htable_text_bytes(name)); i++)
+		name = psprintf(NUMBERED_NAME_PREFIX "%d_%d", number, i);
+	return htable_text_bytes(name);
+}
+
+static bool
+may_be_numbered_name(rc_bytes name)
+{
+	Size		len = strlen(NUMBERED_NAME_PREFIX);
+
+	return name.len > len && pg_strncasecmp((const char *) name.data, NUMBERED_NAME_PREFIX, len) == 0;
 }
 
 /* In ASCII, letter case is the bit 0x20. */
@@ -142,6 +175,7 @@ htable_field_index_create(const rc_bytes *wanted, int n)
 
 		index->wanted[i] = (HtableColumnFieldName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT};
 		*slot = i;
+		index->has_numbered_names |= may_be_numbered_name(wanted[i]);
 	}
 	return index;
 }
@@ -196,6 +230,7 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 	{
 		int		   *guess = &index->guesses[hash_ends_of_name(present[field]) & index->mask];
 		bool		is_exact = false;
+		rc_bytes	name;
 		uint32		hash;
 		int			group;
 		int			rival;
@@ -206,11 +241,14 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 			map_column_to_field(index, sources, *guess, field);
 			continue;
 		}
-		hash = hash_folded_name(present[field]);
-		group = *find_hash_slot_for_name(index, present[field], hash);
+		name = present[field];
+		if (name.len == 0 && index->has_numbered_names)
+			name = htable_numbered_field_name(index->has_positions ? field + 1 : 1, present, npresent);
+		hash = hash_folded_name(name);
+		group = *find_hash_slot_for_name(index, name, hash);
 		for (int i = group; i >= 0; i = wanted[i].next)
 		{
-			if (!rc_bytes_equal(present[field], wanted[i].name))
+			if (!rc_bytes_equal(name, wanted[i].name))
 				continue;
 			map_column_to_field(index, sources, i, field);
 			is_exact = true;

@@ -165,9 +165,9 @@ for (
 }
 is(imported($_->[0], '', $names), $_->[1], "the header $_->[1] stays")
 	for [ "#,name\n1,a\n", '# name' ], [ "# id,name\nx,a\ny,b\n", '# id name' ], [ "a, b\nx,y\n", 'a b' ];
-is(imported($_->[0]), "$_->[1] NOTICE:  a field without a name gets no column HINT:  To read it, import with the"
-	. " options header 'off', delimiter ',', skip_lines '1', and rename the columns.", "pandas' index is no title")
-	for [ ",a\nx,y\n", 'y' ], [ ",a\nx,y\nz,1\n", 'y 1' ], [ ",name,size\na,Ann,XL\nb,Bob,38\n", 'Ann|XL Bob|38' ];
+is(imported($_->[0]), $_->[1], "pandas' index is no title")
+	for [ ",a\nx,y\n", 'x|y' ], [ ",a\nx,y\nz,1\n", 'x|y z|1' ],
+	[ ",name,size\na,Ann,XL\nb,Bob,38\n", 'a|Ann|XL b|Bob|38' ];
 is(imported(qq(price,sizes\n1.250,"38,40"\n2.125,"40,42"\n)) =~ s/ NOTICE.*//r, '1.250|38,40 2.125|40,42',
 	'a quoted list is no decimal comma beside points');
 is(declared("sep=;\n", 'line text', "header 'off'"), 'sep=;', 'a table of whole lines shows all lines');
@@ -200,7 +200,7 @@ for (
 	[ 'two delimiters that fit', "id;name;price, net\n1;Lamp;19,25\n", qr/^22P04 .*delimiter ',' or ';'/ ],
 	[ 'a header of years below a title', "Sales,,\ncountry,2025,2026\nDE,1,2\n", qr/^22P04 .*skip_lines/ ],
 	[ 'a title above text', "Sales,,\na,b,c\nx,y,z\n", qr/^22P04 .*skip_lines '0'.*skip_lines '1'/ ],
-	[ 'a last field without a name', "a,b,\nx,y,z\nu,2,\n", qr/^22P04 .*without a name.*header 'off'/ ],
+	[ 'a last field without a name', "a,b,\nx,y,z\nu,2,\n", qr/^22P04 .*without a name.*skip_lines '0'/ ],
 	[ 'a header that lacks a name', "a,b\nx,y,z\nu,v,3\n", qr/^22P04 .*has 3 fields(?!.*line 2, set)/ ])
 {
 	like(imported($_->[1]), $_->[2], "imported: $_->[0]");
@@ -210,10 +210,10 @@ for (
 
 my @several_labels = (",,,label,n\neu,web,a,new,NaN\neu,shop,b,old,3\nus,web,c,new,4\n",
 	",,label\neu,a,new\neu,b,old\nus,c,new\n");
-like(imported(@$_[ 0, 1 ], 'SELECT count(*) FROM arrived'), qr/^3 /, 'every record follows ' . $_->[0] =~ s/\n.*//sr)
+is(imported(@$_[ 0, 1 ], 'SELECT count(column1) FROM arrived'), 3, 'every record follows ' . $_->[0] =~ s/\n.*//sr)
 	for [qq("","score"\n"ann",NA\n"bob",7\n"cy",9\n)], [qq("";"name"\n"a";"x"\n"b";"y"\n"c";"z"\n)],
 	map { [ $_, "skip_lines '0'" ] } @several_labels;
-like(imported($_), qr/^22P04 .*skip_lines '0' to omit/, 'a second field without a name needs an option')
+like(imported($_), qr/^22P04 .*skip_lines '0'.*"column2"/, 'a second field without a name needs an option')
 	for @several_labels;
 like(imported($_), qr/^22P04 .*skip_lines '1'/, 'a title in the last field needs an option')
 	for map {",,Total\n$_\n1,a,2\n2,b,3\n"} 'id,name,n', 'id,name,NA';
@@ -224,10 +224,21 @@ for my $labeled (map {"$_,low,high\n2025-03-01,1,2\n2025-03-02,3,4\n"} '', "\n",
 	for my $file ($labeled, $labeled =~ tr/,/;/r, $labeled =~ tr/,/\t/r)
 	{
 		my ($header) = imported($file) =~ /^22P04 .* line \d, set the option (.*)\. CONTEXT/;
-		my ($options) = imported($file, $header && $header =~ s/ and/,/r) =~ /^1\|2 3\|4 .* options (.*), and rename/;
-		is(imported($file, $options), '2025-03-01|1|2 2025-03-02|3|4', "the notice's hint reads row labels: $options");
+		is(imported($file, $header && $header =~ s/ and/,/r), '2025-03-01|1|2 2025-03-02|3|4',
+			'row labels get a column');
 	}
 }
+for (
+	[ 'each field without a name gets a column', ",,n,\na,b,1,c\n", 'column1 column2 n column4', 'a|b|1|c' ],
+	[ '... also if its first value comes late', ",n\n,1\na,2\n", 'column1 n', '~|1 a|2' ],
+	[ '... or its name is taken', ",Column1\na,1\n", 'column1_2 Column1', 'a|1' ],
+	[ '... but not if it has no values', 'id,n' . ',' x 2000 . "\n1,2" . ',' x 2000 . "\n", 'id n', '1|2' ])
+{
+	my ($what, $file, $columns, $rows) = @$_;
+	is(imported($file, "skip_lines '0'", $names) . ': ' . imported($file, "skip_lines '0'"), "$columns: $rows", $what);
+}
+is(declared(",column1\na,1\n", 'column1 int'), 1, 'a field with the name column1 keeps its column');
+is(imported({ 1 => ",a\nx,y\n", 2 => ",a,b\nu,v,w\n" }), 'x|y|~ u|v|w', 'files of only text share their row labels');
 
 # ---- a guess is proved or refused ----
 

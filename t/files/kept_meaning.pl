@@ -128,6 +128,10 @@ is(billed('b.csv', "Title\nID,$_\n1,x\n") . billed('b.json', qq({"id": 1, "$_": 
 like(billed('b.csv', "id,Billed On,billed-on\n1,x,y\n"), qr/^42702 /, 'two fields that match one column are an error');
 is(billed('b.csv', "id,Billed On,billed_on\n1,x,y\n"), '1|y', '... unless one has its exact name');
 
+$lake->put('nameless.jsonl', qq({"": 0, "a": 1}\n{"a": 2, "": 1}\n));
+is($lake->outcome(import_of('nameless.jsonl') . 'SELECT column1, a FROM arrived'), "0|1\n1|2",
+	'a JSON member without a name gets a column');
+
 # ---- parts without a header ----
 
 $lake->put('parts/part-0.csv', "DE,open,ann\nDE,open,bob\n");
