@@ -206,6 +206,27 @@ for (
 	like(imported($_->[1]), $_->[2], "imported: $_->[0]");
 }
 
+# ---- a hint leads to the rows ----
+
+for ([ 'int', 'NA', 1 ], [ 'numeric', '#N/A', 1 ], [ 'date', 'NULL', '2024-01-01' ], [ 'boolean', 'None', 1 ])
+{
+	my ($type, $word, $value) = @$_;
+	my @table = ("id,v\n1,$value\n2,$word\n", "v $type");
+	my ($option) = declared(@table) =~ /^22... .*set the option (null '.*?')/;
+	is(declared(@table, $option), "$value ~", "$word in a column of type $type");
+}
+is(declared("id,v\n1,NA\n", 'v text'), 'NA', '... but text keeps such a word');
+for ([ 'a delimiter behind each record', "a,b\nx,1,\ny,2,\n", 'x|1|~ y|2|~' ],
+	[ 'a header that lacks a name', qq("a","b"\n"r","x",1\n"s","y",2\n), 'r|x|1 s|y|2' ])
+{
+	my ($what, $file, $rows) = @$_;
+	my @options = imported($file) =~ /^22P04 .*set the options (header 'off') and (skip_lines '\d+')/;
+	is(imported($file, join ', ', @options), $rows, $what);
+}
+my $labels = "Source,Bank,\n\nUpdated,2024-06-28,\n\ncountry,code,2021,2022,\nNorway,NOR,1,2,\nChile,CHL,3,4,\n";
+my ($skip) = imported($labels) =~ /^22P04 .*is the header, set (skip_lines '\d+')/;
+is(imported($labels, "$skip, header 'on'"), 'Norway|NOR|1|2 Chile|CHL|3|4', 'labels above a header of years');
+
 # ---- the row labels of R and pandas ----
 
 my @several_labels = (",,,label,n\neu,web,a,new,NaN\neu,shop,b,old,3\nus,web,c,new,4\n",
