@@ -65,6 +65,8 @@ htable_file_error_context(void *arg)
 void
 htable_file_count_tolerated_error(HtableFileReadState *read, const HtableBadValue *bad)
 {
+	if (read->has_failed != NULL && read->column != NULL)
+		read->has_failed[read->column->index] = true;
 	if (read->error != NULL)
 		return;
 	read->error = read->column != NULL ? psprintf("column \"%s\": %s", read->column->name, bad->message) : bad->message;

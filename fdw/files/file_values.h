@@ -7,6 +7,12 @@
 
 #include "files.h"
 
+/* Exclusive upper bound on the number of digits of a bigint. */
+#define BIGINT_DIGIT_LIMIT		20
+
+/* Number of digits from which spreadsheets round integers. */
+#define SPREADSHEET_ROUNDS_FROM_DIGITS	12
+
 #define HTABLE_INFERRED_COLUMN_HINT \
 	"An import has chosen the type from other values. Change it to text, or drop the column's option \"inferred\"."
 

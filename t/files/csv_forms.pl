@@ -70,6 +70,7 @@ my %traits = (
 	blanks => [ '', 'after', 'around' ],
 	empty_rows => [ 0, 1 ],
 	decimal => [ '.', ',' ],
+	numbers => [ 'plain', 'exponent', "spreadsheet's exponent", 'no zero', 'padded' ],
 	dates => [ 'ymd', 'dmy', 'mdy' ],
 	line_end => [ "\n", "\r\n" ],
 	mark => [ '', "\xEF\xBB\xBF" ]);
@@ -85,6 +86,18 @@ sub file_with
 		return { ymd => $_[0], dmy => "$day.$month.$year", mdy => sprintf '%d/%d/%d', $month, $day, $year }
 			->{ $form{dates} };
 	};
+	my $number = sub {
+		my ($plain) = @_;
+		my $digits = length($plain =~ s/^-?0?\.?|\.//gr);
+		my %written = (
+			'plain' => $plain,
+			'exponent' => sprintf('%.*e', $digits - 1, $plain),
+			"spreadsheet's exponent" => sprintf('%.*E', $digits - 1, $plain),
+			'no zero' => $plain =~ s/\b0\././r,
+			'padded' => "$plain  ");
+		# Only plain numbers show a decimal comma to a declared table.
+		return $form{decimal} eq '.' ? $written{ $form{numbers} } : $plain =~ tr/./,/r;
+	};
 	my %above = (
 		'' => [],
 		'title' => ['Sales "2026'],
@@ -99,7 +112,7 @@ sub file_with
 	my @empty = $form{empty_rows} ? ($between x 3) : ();
 	return $form{mark} . join '', map { "$_$form{line_end}" } $form{sep} ? "sep=$d" : (), @{ $above{ $form{above} } },
 		$line->(qw(id name price day)),
-		map { ($line->(@$_[ 0, 1 ], $_->[2] =~ s/\./$form{decimal}/r, $_->[3] && $date->($_->[3])), @empty) } @records;
+		map { ($line->(@$_[ 0, 1 ], $number->($_->[2]), $_->[3] && $date->($_->[3])), @empty) } @records;
 }
 
 # Returns what a form must give.  Empty rows may be rows of NULLs, so the import and the scan each warn of them.
@@ -111,6 +124,9 @@ sub expected
 	return $clean . ($form{empty_rows} ? $warning x $statements : '');
 }
 
+# Text would show the same rows, but has no abs and no isfinite.
+my $typed_rows = 'SELECT * FROM arrived WHERE abs(id) + abs(price) > 0 AND isfinite(day) IS NOT FALSE';
+
 for my $trait (sort keys %traits)
 {
 	for my $value (@{ $traits{$trait} })
@@ -118,15 +134,17 @@ for my $trait (sort keys %traits)
 		my $shown = $value =~ s/([^ -~])/sprintf '\\x%02x', ord $1/ger;
 		my %form = ($trait => $value);
 		is(declared(file_with(%form), $columns), expected(1, %form), "declared, $trait '$shown'");
-		is(imported(file_with(%form)), expected(2, %form), "imported, $trait '$shown'");
+		is(imported(file_with(%form), '', $typed_rows), expected(2, %form), "imported, $trait '$shown'");
 	}
 }
 my @wrong;
 for (1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000))
 {
 	my %form = map { $_ => (shuffle @{ $traits{$_} })[0] } sort keys %traits;
+	# Only plain numbers prove the header below a comment that is as wide.
+	$form{numbers} = 'plain' if $form{above} eq 'comments';
 	my $file = file_with(%form);
-	my @got = (declared($file, $columns), imported($file));
+	my @got = (declared($file, $columns), imported($file, '', $typed_rows));
 	push @wrong, map { "$file gives $got[$_]" } grep { $got[$_] ne expected($_ + 1, %form) } 0, 1;
 }
 is($wrong[0], undef, 'random combinations give the clean rows, both declared and imported');
@@ -362,10 +380,7 @@ for ([ ',', ',', '.' ], [ ';', '.', ',' ], [ ';', "'", '.' ], map { [ ';', $_, '
 	is(declared($file->(950, '1_200', '-1_020_450'), 'n int'), '950 1200 -1020450', '... and so does integer');
 	is(declared($file->('1_200', '2.5'), 'n numeric', "decimal_separator '$decimal'"), '1200 2.5',
 		'... and a table whose option the file confirms');
-	like(imported($fractions, '', 'SELECT DISTINCT pg_typeof(n) FROM arrived'), qr/^text NOTICE.*TYPE numeric\.\z/,
-		'... while IMPORT declares text');
-	is(imported($fractions, '', 'ALTER FOREIGN TABLE arrived ALTER n TYPE numeric; SELECT n FROM arrived')
-			=~ s/ NOTICE.*//r, $rows, '... and its advice works');
+	is(imported($fractions, '', 'SELECT +n FROM arrived'), $rows, '... and an imported table');
 }
 like(declared(amounts(',', (7) x 20_000, '1,234.50', '1,200'), 'n numeric'), qr/ 1234.50 1200\z/,
 	'a late proof counts for the following values');
@@ -380,13 +395,63 @@ like(declared(amounts(';', '1,250', '2,50', '1.250'), 'n numeric', "decimal_sepa
 for my $d (',', "\t")
 {
 	my $file = qq(qty${d}amount\n1.200$d"1.234,50"\n2.500$d"2.000,00"\n);
-	my ($option) = imported($file) =~ /(OPTIONS \(.*?\),)/;
 	like(declared($file, 'qty numeric'), $refused, 'an undeclared field that contradicts the point is refused');
-	like(imported($file, '', "ALTER FOREIGN TABLE arrived $option ALTER qty TYPE numeric; SELECT qty FROM arrived"),
-		qr/^1200 2500 (?!.*WARNING)/s, "... and with IMPORT's advice it proves the thousands");
+	my $is_advised = imported($file) =~ /NOTICE.*import with the option decimal_separator/;
+	is(imported($file, $is_advised ? "decimal_separator ','" : '', 'SELECT +qty FROM arrived'), '1200 2500',
+		"... and in an import it proves the thousands, at the latest with the notice's advice");
 }
 like(declared("n;note\n1,250;1,234.50\n", 'n numeric, note text'), qr/^22P02 /, 'text alone proves no thousands');
 is(declared("n;total\n1.200;1.200.000\n", 'n int', "decimal_separator ','"), 1200, '... but confirms the option');
+
+# ---- an import declares numbers ----
+
+my $greatest = 'SELECT pg_typeof(max(n)), max(n) FROM arrived';
+for (
+	[ ',', [qw(9.875 21.375 104.250)], 'numeric|104.250' ], [ "\t", [qw(9.875 104.250)], 'numeric|104.250' ],
+	[ ',', [qw(98000 1e+05 210000)], 'numeric|210000' ], [ ',', [qw(9.5 1e-05 .25 10.5)], 'numeric|10.5' ],
+	[ ',', [qw(9.5 1.00E+05)], 'numeric|100000' ], [ ',', [qw(9 6.02E+23)], 'numeric|602' . '0' x 21 ],
+	[ ',', [qw(9.5 1e5 7.)], 'numeric|100000' ], [ ',', [qw(-9 +10)], 'bigint|10' ],
+	[ ',', [qw(9 10 -inf)], 'numeric|10' ], [ ',', [qw(9 NaN)], 'numeric|NaN' ], [ ',', [ '  9', ' 10' ], 'bigint|10' ],
+	[ ';', [ '9,5', '1,05E+01' ], 'numeric|10.5' ], [ ';', [ 950, '1 200' ], 'numeric|1200' ],
+	[ ',', [ 950, '1,020,450', '2,300,000' ], 'numeric|2300000' ], [ ';', [ '950,5', '1.234,50' ], 'numeric|1234.50' ])
+{
+	my ($d, $values, $expected) = @$_;
+	is(imported(amounts($d, @$values), '', $greatest), $expected, "@$values are numbers");
+}
+is(imported("a;n\n0,5;9,875\n1,5;104,250\n", '', $greatest), 'numeric|104.250', 'another field proves a decimal comma');
+is(imported("a;n\n0.5;9.875\n1.5;104\n", '', $greatest), 'numeric|104', '... or point');
+is(imported(qq(n,a\n"1,200","1,234.50"\n950,7\n), '', $greatest), 'numeric|1200', '... or thousands');
+is(imported(amounts(',', 950, '1.200'), "decimal_separator '.'", $greatest), 'numeric|950', '... as does the option');
+like(imported(amounts($_, 950, '1.200', '12.500')), $refused, 'whole numbers among values like 1.200 need it')
+	for ',', "\t";
+is(imported(amounts(',', 950, '1.200'), "decimal_separator ','"), 'x|950 x|1.200', '... and can stay text');
+is(imported("$_,b\n1,2\n", '', $names), "$_ b", "$_ is still a name") for qw(Inf NaN 1. +1 1e5 1e-05);
+like(imported("1.5e+03,2.5e+03\n3.5e+03,4.5e+03\n"), qr/^22P04 .*header 'off'/, '... unlike a number of NumPy');
+like(imported({ 1 => "ann,+491\nbob,+492\n", 2 => "cy,+493\ndi,+494\n" }), qr/^22P04 .*header 'off'/,
+	'phone numbers prove no header');
+
+for my $codes ([qw(12E3 45E1)], [qw(123456 12e345)], [qw(+4930123 +6281234)], [qw(1. 2.)], [qw(Nan Inf)])
+{
+	is(imported(amounts(',', @$codes), '', 'SELECT n || NULL, n FROM arrived'), join(' ', map {"~|$_"} @$codes),
+		"@$codes stay as they are written");
+}
+for (
+	[ ',', [qw(3.17101E+15 1)], 'rounded' ], [ ',', [qw(192.168.100.200 10.100.200.150)], 'addresses' ],
+	[ ',', [ '255,255,255', '128,128,128' ], 'lists' ],
+	[ ';', [ '612 345 678', '699 111 222' ], 'codes' ], [ ';', [qw(1.200 15)], 'decimal_separator' ],
+	[ ',', [ '1,200', 15 ], 'decimal_separator' ], [ ',', [ '(7.5)', 1 ], '"(7.5)"' ], [ ',', [qw(1 7.5-)], '"7.5-"' ],
+	[ ',', [ 1, ' ' ], 'option "null"' ], [ ',', [ '1,200', (7) x 20_000, '1,234.50' ], 'thousands separators' ])
+{
+	my ($d, $values, $cause) = @$_;
+	like(imported(amounts($d, @$values), '', 'SELECT pg_typeof(min(n)), count(n) FROM arrived'),
+		qr/^text\|${\ scalar @$values} NOTICE.*\Q$cause/, "a notice says why $values->[0] $values->[-1] are text");
+}
+like(imported({ 1 => amounts(',', '1,234.50'), 2 => amounts(',', '1,200') }), qr/^x\|1,234.50 x\|1,200 NOTICE/,
+	"one file's proof makes no column that the next file would fail");
+like(imported(qq(n,m\n9.875,"1,200"\n104.250,7\n), '', $greatest), qr/^numeric\|104.250 NOTICE:  field "m"/,
+	'a doubtful field does not make another one text');
+is(imported("x,9.875\ny,104.250\n", "header 'off'", 'SELECT max(column2) FROM arrived'), '104.250',
+	'numbers need no header');
 
 # ---- what COPY writes ----
 
@@ -399,6 +464,20 @@ my @awkward = (
 	sub { one_of('a;b', 'call back; urgent', '1;2', ';', 'x|y', '3|4') },
 	sub { join ',', map { one_of(1, 3, 10, 250, -2) } 0 .. rand 2.2 });
 my (@silent, @noisy);
+
+# Returns whether a plain file has a field of numbers like 950 and 1.200, and no field of numbers with one like 0.125.
+sub may_have_thousands
+{
+	my (undef, @records) = map { [ split /,/ ] } split /\n/, $_[0];
+	my @fields;
+	for my $record (@records)
+	{
+		$fields[$_] .= " $record->[$_] " for 0 .. $#$record;
+	}
+	my @numbers = grep { !/[a-z]/i } @fields;
+	return grep({ /\./ && / \d+ / } @numbers) && !grep { / 0\./ } @numbers;
+}
+
 for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000))
 {
 	my $is_plain = $round % 5 == 0;
@@ -415,7 +494,7 @@ for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000))
 	my $rows = told($query);
 	for my $got (grep { $_ ne $rows } declared($file, $declaration), imported($file))
 	{
-		push @noisy, "$file gives $got" if $is_plain;
+		push @noisy, "$file gives $got" if $is_plain && !(may_have_thousands($file) && $got =~ $refused);
 		push @silent, "$file gives $got" if $got =~ s/ *NOTICE.*//r ne $rows
 			&& $got !~ /(?:WARNING:\ +empty\ rows|ERROR).*option\ "?
 				(?:null|skip_lines|delimiter|decimal_separator|header)\b/x;

@@ -82,6 +82,22 @@ $lake->put('months/month=01/zip=01/a.jsonl', '{"id": 1}');
 is($lake->outcome('SELECT min(month) FROM arrived'), 1, 'a later month may have a leading zero');
 like($lake->outcome('SELECT zip FROM arrived'), qr/^22P02 .*"01"/, '... unlike another partition');
 
+# ---- numbers in strings of JSON ----
+
+sub greatest_of_json
+{
+	my $path = $lake->put('n.jsonl', join '', map {qq({"v": $_}\n)} @_);
+	return $lake->outcome(import_of($path) . 'SELECT pg_typeof(max(v)), max(v) FROM arrived');
+}
+
+is(greatest_of_json(@$_[ 1 .. $#$_ ]), $_->[0], "JSON's @$_[ 1 .. $#$_ ] give $_->[0]")
+	for [ 'numeric|10.5', '"9.5"', '"10.5"' ], [ 'numeric|104.250', '"9.875"', '"104.250"' ],
+	[ 'bigint|10', 9, '"10"' ], [ 'bigint|10', 9, '""', 10 ], [ 'numeric|10.5', 9.5, '"-Infinity"', 10.5 ],
+	[ 'numeric|100000', 9, '1E+05' ], [ 'bigint|10', '"9", "price": "1.5"', '"10"' ], [ 'text|9', '"9"', '"10"' ],
+	[ 'text|9', '"9", "price": 1.5', '"10"' ], [ 'text|9', 9, '"007"' ], [ 'text|9,5', '"9,5"', '"10,5"' ],
+	[ 'text|1,234.5', '"1,234.5"' ], [ 'text|', '""' ];
+like(greatest_of_json('"950"', '"1.200"'), qr/^22P04 .*decimal_separator/, 'strings that may be thousands are refused');
+
 # ---- the types of times ----
 
 for my $format (qw(csv jsonl))

@@ -191,7 +191,7 @@ sub imported
 }
 
 is(imported("id,Order Date,zip,n,k,e,b,none\n1,2026-01-02,01234,1.234,1.234,3.1E+15,true,\n-2,,12345,1.5,7,1,FALSE,\n"),
-	'id|bigint Order Date|date zip|text n|numeric k|text e|text b|boolean none|text',
+	'id|bigint Order Date|date zip|text n|numeric k|numeric e|text b|boolean none|text',
 	'CSV gets a type only where its values leave no doubt');
 is(imported("a,b\n"), 'a|text b|text', 'a header suffices');
 is(imported("1\x01a\n\\N\x01b\n", $hive), 'column1|bigint column2|text', 'fields without a header are numbered');
