@@ -82,6 +82,22 @@ $lake->put('months/month=01/zip=01/a.jsonl', '{"id": 1}');
 is($lake->outcome('SELECT min(month) FROM arrived'), 1, 'a later month may have a leading zero');
 like($lake->outcome('SELECT zip FROM arrived'), qr/^22P02 .*"01"/, '... unlike another partition');
 
+# ---- numbers in strings of JSON ----
+
+sub greatest_of_json
+{
+	my $path = $lake->put('n.jsonl', join '', map {qq({"v": $_}\n)} @_);
+	return $lake->outcome(import_of($path) . 'SELECT pg_typeof(max(v)), max(v) FROM arrived');
+}
+
+is(greatest_of_json(@$_[ 1 .. $#$_ ]), $_->[0], "JSON's @$_[ 1 .. $#$_ ] give $_->[0]")
+	for [ 'numeric|10.5', '"9.5"', '"10.5"' ], [ 'numeric|104.250', '"9.875"', '"104.250"' ],
+	[ 'bigint|10', 9, '"10"' ], [ 'bigint|10', 9, '""', 10 ], [ 'numeric|10.5', 9.5, '"-Infinity"', 10.5 ],
+	[ 'numeric|100000', 9, '1E+05' ], [ 'bigint|10', '"9", "price": "1.5"', '"10"' ], [ 'text|9', '"9"', '"10"' ],
+	[ 'text|9', '"9", "price": 1.5', '"10"' ], [ 'text|9', 9, '"007"' ], [ 'text|9,5', '"9,5"', '"10,5"' ],
+	[ 'text|1,234.5', '"1,234.5"' ], [ 'text|', '""' ];
+like(greatest_of_json('"950"', '"1.200"'), qr/^22P04 .*decimal_separator/, 'strings that may be thousands are refused');
+
 # ---- the types of times ----
 
 for my $format (qw(csv jsonl))
@@ -127,6 +143,10 @@ is(billed('b.csv', "Title\nID,$_\n1,x\n") . billed('b.json', qq({"id": 1, "$_": 
 	for 'Billed On', 'billed-on', 'BILLED_ON';
 like(billed('b.csv', "id,Billed On,billed-on\n1,x,y\n"), qr/^42702 /, 'two fields that match one column are an error');
 is(billed('b.csv', "id,Billed On,billed_on\n1,x,y\n"), '1|y', '... unless one has its exact name');
+
+$lake->put('nameless.jsonl', qq({"": 0, "a": 1}\n{"a": 2, "": 1}\n));
+is($lake->outcome(import_of('nameless.jsonl') . 'SELECT column1, a FROM arrived'), "0|1\n1|2",
+	'a JSON member without a name gets a column');
 
 # ---- parts without a header ----
 
