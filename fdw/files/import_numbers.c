@@ -155,6 +155,28 @@ may_be_quoted_ids(const HtableImportSample *sample, int forms, int all_forms)
 		!quotes_all_numbers;
 }
 
+/* Returns whether a field such as 12.500 does not prove its fractions, while another one groups thousands so. */
+static bool
+is_contradicted_by_thousands(const HtableImportSample *sample, const HtableFileField *field, int all_forms)
+{
+	int			contrary = sample->options->decimal_separator[0] == '.' ? HTABLE_NOTATION_GROUPED_COMMA :
+		HTABLE_NOTATION_GROUPED_POINT;
+	bool		is_proved = sample->user_gave_separator ||
+		(field->number_forms & (HTABLE_NUMBER_FRACTION | HTABLE_NUMBERS_GROUPED));
+	ListCell   *lc;
+
+	if (is_proved || !(field->number_forms & HTABLE_NUMBER_AMBIGUOUS))
+		return false;
+	if (sample->options->format != HTABLE_FORMAT_CSV)
+		return (all_forms & HTABLE_NUMBER_MILLIONS) != 0;
+	foreach(lc, sample->fields)
+	{
+		if (((const HtableFileField *) lfirst(lc))->notations.seen & contrary)
+			return true;
+	}
+	return false;
+}
+
 static void
 judge_forms_of_field(const HtableImportSample *sample, HtableFileField *field, int all_forms)
 {
@@ -168,7 +190,8 @@ judge_forms_of_field(const HtableImportSample *sample, HtableFileField *field, i
 		keep_as_text(field, "its strings of digits may be IDs", ALTER_TYPE_HINT);
 	else if (has_only_long_groups && sample->options->format == HTABLE_FORMAT_CSV)
 		keep_as_text(field, "its groups of digits may be lists, addresses or codes", ALTER_TYPE_HINT);
-	else if (!has_readable_separators(sample, field, all_forms))
+	else if (!has_readable_separators(sample, field, all_forms) ||
+			 is_contradicted_by_thousands(sample, field, all_forms))
 		keep_separators_as_text(sample, field);
 }
 

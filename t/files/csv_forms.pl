@@ -421,6 +421,8 @@ for (
 is(imported("a;n\n0,5;9,875\n1,5;104,250\n", '', $greatest), 'numeric|104.250', 'another field proves a decimal comma');
 is(imported("a;n\n0.5;9.875\n1.5;104\n", '', $greatest), 'numeric|104', '... or point');
 is(imported(qq(n,a\n"1,200","1,234.50"\n950,7\n), '', $greatest), 'numeric|1200', '... or thousands');
+like(imported("n,a\n12.500,1.200.000\n1.200,950.000\n", '', $greatest), qr/^text\|/,
+	'thousands in another field make such values doubtful');
 is(imported(amounts(',', 950, '1.200'), "decimal_separator '.'", $greatest), 'numeric|950', '... as does the option');
 like(imported(amounts($_, 950, '1.200', '12.500')), $refused, 'whole numbers among values like 1.200 need it')
 	for ',', "\t";
@@ -436,7 +438,8 @@ for my $codes ([qw(12E3 45E1)], [qw(123456 12e345)], [qw(+4930123 +6281234)], [q
 		"@$codes stay as they are written");
 }
 for (
-	[ ',', [qw(3.17101E+15 1)], 'rounded' ], [ ',', [qw(192.168.100.200 10.100.200.150)], 'addresses' ],
+	[ ',', [qw(3.17101E+15 1)], 'rounded' ], [ ',', [qw(8.96211E+19 1)], 'rounded' ],
+	[ ',', [qw(192.168.100.200 10.100.200.150)], 'addresses' ],
 	[ ',', [ '255,255,255', '128,128,128' ], 'lists' ],
 	[ ';', [ '612 345 678', '699 111 222' ], 'codes' ], [ ';', [qw(1.200 15)], 'decimal_separator' ],
 	[ ',', [ '1,200', 15 ], 'decimal_separator' ], [ ',', [ '(7.5)', 1 ], '"(7.5)"' ], [ ',', [qw(1 7.5-)], '"7.5-"' ],
