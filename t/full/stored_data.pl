@@ -490,8 +490,9 @@ for my $version (qw(1.10 1.11 2.0))
 		my $later = dump_into('later');
 		is(said($later, "CALL htable_restore('${task}_later')") . faults($later, 'task'), '',
 			'a log that both releases have written is restored');
-		is(said($pg->db, 'CALL htable_backup()') . $pg->value('SELECT count(obstacle) FROM htable_backups'), '0',
-			'the next backup is taken');
+		# The log is kept for the last two backups.
+		my $obstacles = 'SELECT count(obstacle) FROM (TABLE htable_backups ORDER BY finished_at DESC LIMIT 2) AS kept';
+		is(said($pg->db, 'CALL htable_backup()') . $pg->value($obstacles), '0', 'the next backup is taken');
 		is(state_of($pg->db, 'ALTER TABLE task ALTER id TYPE bigint'), '', 'the key has room for a bigint');
 		ok(is_renewed('staging'), 'a backup that names no role is renewed') if is_from($version, '2.0');
 	};
