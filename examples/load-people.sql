@@ -6,6 +6,7 @@
 \set ON_ERROR_STOP on
 SET client_min_messages = warning;
 DROP EXTENSION IF EXISTS htable_fdw CASCADE;
+DROP TABLE IF EXISTS htable_loaded_files;
 CREATE EXTENSION htable_fdw;
 CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum :'quorum');
 CREATE USER MAPPING FOR CURRENT_USER SERVER hbase;

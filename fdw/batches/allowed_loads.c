@@ -11,10 +11,169 @@
 
 #include "access/table.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_proc.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
+
+/* ---- following values through subqueries ---- */
+
+/*
+ * Returns the query of a subquery or a CTE, and then the queries that enclose it.  `queries` is such a list for the
+ * entry's own query.  Returns NIL for other entries, and for a CTE that is recursive or has several readers.
+ */
+static List *
+enter_subquery(const RangeTblEntry *rte, const List *queries)
+{
+	List	   *definers;
+	ListCell   *lc;
+
+	if (rte->rtekind == RTE_SUBQUERY)
+		return lcons(rte->subquery, list_copy(queries));
+	if (rte->rtekind != RTE_CTE)
+		return NIL;
+	definers = list_copy_tail(queries, (int) rte->ctelevelsup);
+	foreach(lc, ((const Query *) linitial(definers))->cteList)
+	{
+		const CommonTableExpr *cte = lfirst(lc);
+
+		if (strcmp(cte->ctename, rte->ctename) == 0 && cte->cterefcount == 1 && !cte->cterecursive)
+			return lcons(cte->ctequery, definers);
+	}
+	return NIL;
+}
+
+typedef bool (*ExpressionTest) (Node *expression);
+
+/* Does an expression of the first of `queries` meet a test, or one from which it gets a value?  In doubt it does. */
+static bool
+depends_on(ExpressionTest test, Node *expression, const List *queries)
+{
+	ListCell   *lc;
+
+	check_stack_depth();
+	foreach(lc, pull_vars_of_level(expression, 0))
+	{
+		const Var  *var = lfirst(lc);
+		const RangeTblEntry *rte = rt_fetch(var->varno, ((const Query *) linitial(queries))->rtable);
+		const List *inner = enter_subquery(rte, queries);
+		const Query *subquery = inner != NIL ? linitial(inner) : NULL;
+		bool		has_plain_column = subquery != NULL && subquery->setOperations == NULL && !rte->lateral &&
+			var->varattno > 0;
+		bool		depends;
+
+		if (rte->rtekind == RTE_RELATION)
+			depends = false;
+		else if (rte->rtekind == RTE_FUNCTION)
+			depends = depends_on(test, (Node *) rte->functions, queries);
+		else if (rte->rtekind == RTE_JOIN)
+			depends = depends_on(test, (Node *) rte->joinaliasvars, queries);
+		else if (has_plain_column)
+			depends = depends_on(test, (Node *) get_tle_by_resno(subquery->targetList, var->varattno), inner);
+		else
+			depends = test(llast(queries));
+		if (depends)
+			return true;
+	}
+	return test(expression);
+}
+
+/* ---- running it again ---- */
+
+/* Apart from age(), PostgreSQL's own STABLE functions with arguments depend at most on settings, as casts do. */
+static bool
+function_may_vary(Oid function, void *unused)
+{
+	bool		is_like_cast = function < FirstNormalObjectId && func_volatile(function) == PROVOLATILE_STABLE &&
+		get_func_nargs(function) > 0 && strcmp(get_func_name(function), "age") != 0;
+
+	return func_volatile(function) != PROVOLATILE_IMMUTABLE && !is_like_cast;
+}
+
+static bool
+find_varying_value(Node *node, void *unused)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, SQLValueFunction) || IsA(node, NextValueExpr) ||
+		check_functions_in_node(node, function_may_vary, NULL))
+		return true;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, find_varying_value, NULL, 0);
+	return expression_tree_walker(node, find_varying_value, NULL);
+}
+
+static bool
+has_varying_value(Node *expression)
+{
+	return find_varying_value(expression, NULL);
+}
+
+/* May a record get another key each time?  If the columns of the key are not known, all count. */
+static bool
+key_may_vary(Query *insert)
+{
+	Oid			relid = rt_fetch(insert->resultRelation, insert->rtable)->relid;
+	const HtableMapping *mapping = htable_is_hbase_foreign_table(relid) ? htable_mapping_make(relid) : NULL;
+	Bitmapset  *keys = NULL;
+	ListCell   *lc;
+
+	if (insert->onConflict != NULL)
+		pull_varattnos((Node *) insert->onConflict->arbiterElems, insert->resultRelation, &keys);
+	for (int i = 0; mapping != NULL && mapping->options->shape == HTABLE_SHAPE_ROW && i < mapping->nkeys; i++)
+		keys = bms_add_member(keys, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
+	foreach(lc, insert->targetList)
+	{
+		TargetEntry *entry = lfirst(lc);
+		bool		is_key = keys == NULL || bms_is_member(entry->resno - FirstLowInvalidHeapAttributeNumber, keys);
+
+		if (is_key && depends_on(has_varying_value, (Node *) entry, list_make1(insert)))
+			return true;
+	}
+	return false;
+}
+
+/* Does an assignment of DO UPDATE use a former value, other than its column's own in COALESCE, GREATEST or LEAST? */
+static bool
+accumulates(const TargetEntry *assignment, Index target)
+{
+	List	   *choices = list_make1(assignment->expr);
+	ListCell   *lc;
+
+	if (IsA(assignment->expr, CoalesceExpr))
+		choices = ((CoalesceExpr *) assignment->expr)->args;
+	else if (IsA(assignment->expr, MinMaxExpr))
+		choices = ((MinMaxExpr *) assignment->expr)->args;
+	foreach(lc, choices)
+	{
+		const Var  *var = lfirst(lc);
+		bool		is_own_column = IsA(var, Var) && var->varattno == assignment->resno;
+
+		if (!is_own_column && bms_is_member(target, pull_varnos(NULL, lfirst(lc))))
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_repeatable(Query *insert, const List *tables)
+{
+	Oid			relid = rt_fetch(insert->resultRelation, insert->rtable)->relid;
+	bool		reads_target = list_member_oid(list_delete_oid(list_copy(tables), relid), relid);
+	ListCell   *lc;
+
+	if (reads_target || contain_volatile_functions_not_nextval((Node *) insert) || key_may_vary(insert))
+		return false;
+	if (insert->onConflict == NULL)
+		return true;
+	foreach(lc, insert->onConflict->onConflictSet)
+	{
+		if (accumulates(lfirst(lc), insert->resultRelation))
+			return false;
+	}
+	return true;
+}
 
 /* ---- the table of files ---- */
 
@@ -43,23 +202,7 @@ collect_tables(Node *node, void *tables)
 	return false;
 }
 
-static bool query_passes_records_on(Query *query, const List *outer_queries);
-
-static bool
-cte_passes_records_on(const RangeTblEntry *rte, const List *queries)
-{
-	const List *definers = list_copy_tail(queries, (int) rte->ctelevelsup);
-	ListCell   *lc;
-
-	foreach(lc, ((const Query *) linitial(definers))->cteList)
-	{
-		const CommonTableExpr *cte = lfirst(lc);
-
-		if (strcmp(cte->ctename, rte->ctename) == 0 && cte->cterefcount == 1 && !cte->cterecursive)
-			return query_passes_records_on(castNode(Query, cte->ctequery), definers);
-	}
-	return false;
-}
+static bool query_passes_records_on(const List *queries);
 
 /*
  * Does an item of FROM read a table of files once, and return rows only for its records?  `queries` has the item's
@@ -69,6 +212,7 @@ static bool
 item_passes_records_on(Node *item, const List *queries)
 {
 	const RangeTblEntry *rte;
+	const List *inner;
 
 	if (IsA(item, JoinExpr))
 	{
@@ -80,39 +224,41 @@ item_passes_records_on(Node *item, const List *queries)
 			(keeps_right && item_passes_records_on(join->rarg, queries));
 	}
 	rte = rt_fetch(castNode(RangeTblRef, item)->rtindex, ((const Query *) linitial(queries))->rtable);
-	if (rte->rtekind == RTE_SUBQUERY)
-		return !rte->lateral && query_passes_records_on(rte->subquery, queries);
-	if (rte->rtekind == RTE_CTE)
-		return cte_passes_records_on(rte, queries);
+	if ((inner = enter_subquery(rte, queries)) != NIL)
+		return !rte->lateral && query_passes_records_on(inner);
 	return rte->rtekind == RTE_RELATION && is_file_table(rte->relid) && !(rte->inh && has_subclass(rte->relid));
 }
 
 static void
-check_query_above_files(const Query *query, const Query *insert)
+check_query_above_files(const List *queries)
 {
+	const Query *query = linitial(queries);
+	Query	   *insert = llast(queries);
+	bool		drops_duplicates = query->distinctClause != NIL || query->groupClause != NIL;
+
 	if (query->hasAggs || query->hasWindowFuncs || query->groupingSets != NIL || query->havingQual != NULL)
 		htable_refuse_batches("It has an aggregate or a window function, which would see only some of the files.");
-	if ((query->distinctClause != NIL || query->groupClause != NIL) && insert->onConflict == NULL)
-		htable_refuse_batches("It has DISTINCT or GROUP BY without ON CONFLICT, and would see only some of the files.");
+	if (drops_duplicates && (insert->onConflict == NULL || key_may_vary(insert)))
+		htable_refuse_batches("It has DISTINCT or GROUP BY, which would see only some of the files, and no ON CONFLICT "
+							  "on a key from the records.");
 	if (query->limitCount != NULL || query->limitOffset != NULL)
 		htable_refuse_batches("It has LIMIT or OFFSET, so a file would count as loaded without all its records.");
-	if (contain_mutable_functions((Node *) query->jointree))
+	if (depends_on(contain_mutable_functions, (Node *) query->jointree, queries))
 		htable_refuse_batches("Its conditions are not IMMUTABLE, so a file would count as loaded without the records "
 							  "that qualify later.");
 }
 
 static bool
-query_passes_records_on(Query *query, const List *outer_queries)
+query_passes_records_on(const List *queries)
 {
-	const List *queries = lcons(query, list_copy(outer_queries));
 	ListCell   *lc;
 
 	check_stack_depth();
-	foreach(lc, query->jointree->fromlist)
+	foreach(lc, ((const Query *) linitial(queries))->jointree->fromlist)
 	{
 		if (!item_passes_records_on(lfirst(lc), queries))
 			continue;
-		check_query_above_files(query, llast(queries));
+		check_query_above_files(queries);
 		return true;
 	}
 	return false;
@@ -131,71 +277,10 @@ find_table_of_files(Query *query, const List *tables)
 	}
 	if (query->commandType != CMD_INSERT || list_length(sources) != 1)
 		htable_refuse_batches("It is not an INSERT that names one table of files, once.");
-	if (!query_passes_records_on(query, NIL))
+	if (!query_passes_records_on(list_make1(query)))
 		htable_refuse_batches("Its table of files must be in FROM, without children, and not below LATERAL, a set "
 							  "operation or the nullable side of an outer join.");
 	return linitial_oid(sources);
-}
-
-/* ---- running it again ---- */
-
-/* May an expression of a query have another value for the same record?  `insert` is the whole statement. */
-static bool
-may_vary(Node *expression, const Query *query, Query *insert)
-{
-	ListCell   *lc;
-
-	foreach(lc, pull_vars_of_level(expression, 0))
-	{
-		const Var  *var = IsA(lfirst(lc), Var) ? lfirst(lc) : NULL;
-		const RangeTblEntry *rte = var != NULL ? rt_fetch(var->varno, query->rtable) : NULL;
-
-		if (rte != NULL && rte->rtekind == RTE_RELATION)
-			continue;
-		if (rte == NULL || rte->rtekind != RTE_SUBQUERY || rte->lateral || var->varattno <= 0)
-			return contain_mutable_functions((Node *) insert);
-		if (may_vary((Node *) get_tle_by_resno(rte->subquery->targetList, var->varattno)->expr, rte->subquery, insert))
-			return true;
-	}
-	return contain_mutable_functions(expression);
-}
-
-/* Returns the columns by which a record finds its former row, offset as by pull_varattnos; NULL stands for all. */
-static Bitmapset *
-key_columns(const Query *query, Oid relid)
-{
-	const HtableMapping *mapping = htable_is_hbase_foreign_table(relid) ? htable_mapping_make(relid) : NULL;
-	Bitmapset  *columns = NULL;
-
-	if (query->onConflict != NULL)
-		pull_varattnos((Node *) query->onConflict->arbiterElems, query->resultRelation, &columns);
-	for (int i = 0; mapping != NULL && mapping->options->shape == HTABLE_SHAPE_ROW && i < mapping->nkeys; i++)
-		columns = bms_add_member(columns, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
-	return columns;
-}
-
-static bool
-is_repeatable(Query *query, const List *tables)
-{
-	Oid			relid = rt_fetch(query->resultRelation, query->rtable)->relid;
-	const Bitmapset *keys = key_columns(query, relid);
-	bool		reads_target = list_member_oid(list_delete_oid(list_copy(tables), relid), relid);
-	Bitmapset  *old_values = NULL;
-	ListCell   *lc;
-
-	if (query->onConflict != NULL)
-		pull_varattnos((Node *) query->onConflict->onConflictSet, query->resultRelation, &old_values);
-	if (reads_target || old_values != NULL || contain_volatile_functions_not_nextval((Node *) query))
-		return false;
-	foreach(lc, query->targetList)
-	{
-		const TargetEntry *entry = lfirst(lc);
-		bool		is_key = keys == NULL || bms_is_member(entry->resno - FirstLowInvalidHeapAttributeNumber, keys);
-
-		if (is_key && may_vary((Node *) entry->expr, query, query))
-			return false;
-	}
-	return true;
 }
 
 /* ---- the target ---- */
@@ -209,6 +294,7 @@ typedef struct Partitions
 	int			overwriting;	/* Also with insert_mode "upsert", or in mode "bulk". */
 	int			bulk;
 	bool		has_triggers;
+	bool		has_before_triggers;	/* Row triggers that may give a record any key. */
 } Partitions;
 
 static bool
@@ -234,6 +320,7 @@ count_partition(Partitions *partitions, Relation rel)
 	if (rel->rd_rel->relpersistence == RELPERSISTENCE_UNLOGGED)
 		htable_refuse_batches("Its table is unlogged, so a crash would empty it while its files count as loaded.");
 	partitions->has_triggers |= has_insert_trigger_of_user(rel);
+	partitions->has_before_triggers |= rel->trigdesc != NULL && rel->trigdesc->trig_insert_before_row;
 	partitions->all += rel->rd_rel->relkind != RELKIND_PARTITIONED_TABLE;
 	partitions->foreign += rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE;
 	if (!htable_is_hbase_foreign_table(RelationGetRelid(rel)))
@@ -281,7 +368,7 @@ describe_load(const char *statement, Query *query)
 	load.is_local = partitions.foreign == 0;
 	load.is_bulk = partitions.bulk == partitions.all;
 	load.is_upsert = has_arbiter || (clause != NULL ? partitions.keyed : partitions.overwriting) == partitions.all;
-	load.is_repeatable = is_repeatable(query, tables);
+	load.is_repeatable = is_repeatable(query, tables) && !partitions.has_before_triggers;
 
 	/* DO NOTHING would keep a partition from overwriting, and a trigger from firing for the rows that are written. */
 	load.can_complete = load.is_repeatable && !partitions.has_triggers &&

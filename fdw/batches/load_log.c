@@ -19,6 +19,8 @@
 
 #define LOG_NAME	"htable_loaded_files"
 
+#define NEEDED_PRIVILEGES	(ACL_SELECT | ACL_INSERT | ACL_UPDATE | ACL_DELETE)
+
 /* The files that execute_for_files has got, as a relation. */
 #define FILES	"unnest($4, $5, $6) WITH ORDINALITY AS listed (file, size, modified, place)"
 
@@ -45,6 +47,11 @@ lock_log(const HtableLoad *load)
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("table %s belongs to a role that must not run code as the caller", name),
 				 errhint("Make its owner the caller, the owner of the target, or a superuser.")));
+	if (pg_class_aclmask(log, GetUserId(), NEEDED_PRIVILEGES, ACLMASK_ALL) != NEEDED_PRIVILEGES)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for table %s", name),
+				 errhint("A load needs SELECT, INSERT, UPDATE and DELETE on it.")));
 	return name;
 }
 
@@ -106,25 +113,59 @@ raise_loaded_by_other_statement(const HtableLoad *load, const HtableFileEntry *f
 					 "or delete their rows to load them again.", lock_log(load))));
 }
 
-/* A dump would keep the OID of a dropped target as a number, which another table may get when it is restored. */
+#define IS_OF_DROPPED_TARGET "statement = $3 AND NOT EXISTS (SELECT FROM pg_class WHERE oid = target)"
+
+/* A dropped local table has taken its rows along.  A foreign table may have been declared again on the same rows. */
 static void
-forget_what_is_gone(const HtableLoad *load, const List *listing)
+settle_rows_of_former_target(const HtableLoad *load)
 {
 	const char *log = lock_log(load);
-	List	   *found = execute_for_files(psprintf("SELECT NOT EXISTS (SELECT FROM %s WHERE target = $1),"
-												   " EXISTS (SELECT FROM %s WHERE target = $1 AND loaded_at IS NULL)",
-												   log, log), load, NIL, "");
-	bool		is_new_target = DatumGetBool(((Datum *) linitial(found))[0]);
-	bool		has_errors = DatumGetBool(((Datum *) linitial(found))[1]);
+	List	   *found;
+	Oid			former;
 
-	if (is_new_target)
-		(void) execute_for_files(psprintf("DELETE FROM %s WHERE NOT EXISTS (SELECT FROM pg_class WHERE oid = target)",
-										  log), load, NIL, "");
-	if (has_errors)
-		(void) execute_for_files(psprintf("DELETE FROM %s AS log WHERE (target, server, statement) = ($1, $2, $3)"
-										  " AND loaded_at IS NULL AND NOT interrupted"
-										  " AND NOT EXISTS (SELECT FROM " FILES " WHERE listed.file = log.file)", log),
-								 load, listing, "");
+	if (load->is_local)
+	{
+		(void) execute_for_files(psprintf("DELETE FROM %s WHERE " IS_OF_DROPPED_TARGET, log), load, NIL, "");
+		return;
+	}
+	found = execute_for_files(psprintf("SELECT target FROM %s WHERE " IS_OF_DROPPED_TARGET " LIMIT 1", log), load, NIL,
+							  "");
+	if (found == NIL)
+		return;
+	former = DatumGetObjectId(((Datum *) linitial(found))[0]);
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("this statement has loaded files into a table that has been dropped"),
+			 errdetail("Loading them again could undo later changes of their rows."),
+			 errhint("If the new table has these rows, run: UPDATE %s SET target = %u WHERE target = %u; "
+					 "otherwise run: DELETE FROM %s WHERE target = %u;", log, load->target, former, log, former)));
+}
+
+/* Returns whether the log has a row of the target that meets a condition. */
+static bool
+has_row(const HtableLoad *load, const char *condition)
+{
+	return execute_for_files(psprintf("SELECT FROM %s WHERE target = $1 AND %s LIMIT 1", lock_log(load), condition),
+							 load, NIL, "") != NIL;
+}
+
+static void
+forget_errors_of_unlisted_files(const HtableLoad *load, const List *listing)
+{
+	(void) execute_for_files(psprintf("DELETE FROM %s AS log WHERE (target, server, statement) = ($1, $2, $3)"
+									  " AND loaded_at IS NULL AND NOT interrupted"
+									  " AND NOT EXISTS (SELECT FROM " FILES " WHERE listed.file = log.file)",
+									  lock_log(load)), load, listing, "");
+}
+
+bool
+htable_files_are_loaded(const HtableLoad *load, const List *files)
+{
+	List	   *loaded = execute_for_files(psprintf("SELECT FROM %s WHERE (target, server) = ($1, $2)"
+													" AND file = ANY ($4) AND loaded_at IS NOT NULL", lock_log(load)),
+										   load, files, "");
+
+	return list_length(loaded) == list_length(files);
 }
 
 List *
@@ -143,7 +184,10 @@ htable_find_unloaded_files(const HtableLoad *load, const List *listing)
 	List	   *files = NIL;
 	ListCell   *lc;
 
-	forget_what_is_gone(load, listing);
+	if (!has_row(load, "true"))
+		settle_rows_of_former_target(load);
+	if (has_row(load, "loaded_at IS NULL"))
+		forget_errors_of_unlisted_files(load, listing);
 	foreach(lc, execute_for_files(psprintf(sql, lock_log(load)), load, listing, ""))
 	{
 		const Datum *row = lfirst(lc);

@@ -29,7 +29,7 @@ typedef struct Call
 {
 	HtableLoad	load;
 	List	   *files;			/* The HtableUnloadedFiles. */
-	List	   *interrupted_runs;	/* This statement's HtableRuns whose files it is going to complete. */
+	List	   *interrupted_runs;	/* The target's HtableRuns that may have written a part of their rows. */
 
 	/* The current group. */
 	List	   *group;
@@ -74,7 +74,7 @@ may_have_written_part(const Call *call, const HtableRun *run)
 		(!call->load.is_local && strcmp(run->origin, htable_origin_of_run(call->load.target)) != 0);
 }
 
-/* The run of another statement keeps its entries in the journal until that statement is called. */
+/* A run counts its files as left once the log has them, so that the user's changes of their rows stay. */
 static void
 log_interrupted_runs(void *arg)
 {
@@ -85,19 +85,28 @@ log_interrupted_runs(void *arg)
 	foreach(lc, htable_find_runs_of_loads(call->load.target))
 	{
 		HtableRun  *run = lfirst(lc);
+		HtableLoad	its_load = {run->statement, call->load.target, run->server};
 
 		if (!may_have_written_part(call, run))
 		{
 			htable_delete_run(run);
 			continue;
 		}
-		htable_log_interrupted_files(&(HtableLoad) {run->statement, call->load.target, run->server}, files_of_run(run));
-		if (strcmp(run->statement, call->load.statement) == 0)
-			call->interrupted_runs = lappend(call->interrupted_runs, run);
+		if (run->rows_left == 0)
+		{
+			const List *files = files_of_run(run);
+
+			htable_log_interrupted_files(&its_load, files);
+			htable_count_rows_of_run(run, 0, list_length(files));
+		}
+		call->interrupted_runs = lappend(call->interrupted_runs, run);
 	}
 }
 
-/* The log has their files now.  If the statement cannot complete these, an operator gets the journal's entries. */
+/*
+ * Ends the runs whose files are complete now.  If this statement has failed to complete its own, an operator gets the
+ * journal's entries.  The run of another statement waits for the call of that.
+ */
 static void
 end_interrupted_runs(void *arg)
 {
@@ -106,9 +115,14 @@ end_interrupted_runs(void *arg)
 
 	foreach(lc, call->interrupted_runs)
 	{
-		if (call->load.can_complete)
-			htable_remove_entries_of_run(lfirst(lc));
-		htable_delete_run(lfirst(lc));
+		const HtableRun *run = lfirst(lc);
+		HtableLoad	its_load = {run->statement, call->load.target, run->server};
+		bool		is_complete = htable_files_are_loaded(&its_load, files_of_run(run));
+
+		if (is_complete)
+			htable_remove_entries_of_run(run);
+		if (is_complete || strcmp(run->statement, call->load.statement) == 0)
+			htable_delete_run(run);
 	}
 }
 
@@ -159,11 +173,10 @@ stops_the_call(const ErrorData *error)
 		case ERRCODE_CONNECTION_EXCEPTION:
 		case ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION:
 		case ERRCODE_INSUFFICIENT_RESOURCES:
-		case ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE:
 		case ERRCODE_OPERATOR_INTERVENTION:
 			return true;
 		default:
-			return error->sqlerrcode == ERRCODE_FDW_TABLE_NOT_FOUND;
+			return error->sqlerrcode == ERRCODE_FDW_TABLE_NOT_FOUND || error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
 	}
 }
 
@@ -200,7 +213,8 @@ refuse_to_load_rows_twice(const HtableLoad *load, const HtableUnloadedFile *file
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_EXCEPTION),
 				 errmsg("the file has changed since it was loaded"),
-				 errdetail("Only an upsert that has the same effect each time loads a file again."),
+				 errdetail("Only an upsert loads a file again, and only if it has no BEFORE trigger, volatile "
+						   "function, changing key or use of the table's former values."),
 				 errhint("Remove the file, or delete its row in htable_loaded_files to load it as a new one.")));
 	if (file->is_interrupted && !load->can_complete)
 		ereport(ERROR,
@@ -340,14 +354,14 @@ load_all_files(void *arg)
 	Call	   *call = arg;
 
 	htable_take_step(log_interrupted_runs, call);
-	if (call->interrupted_runs != NIL)
-		htable_take_step(end_interrupted_runs, call);
 	htable_take_step(find_files, call);
 	for (int first = 0, end; first < list_length(call->files); first = end)
 	{
 		end = end_of_group(call, first);
 		load_group(call, first, end);
 	}
+	if (call->interrupted_runs != NIL)
+		htable_take_step(end_interrupted_runs, call);
 }
 
 /* Calls of other statements may list the same files, or find this one's run. */

@@ -50,12 +50,13 @@ extern void htable_create_load_log(const HtableLoad *load);
 
 /*
  * Returns an HtableUnloadedFile for those of the listed HtableFileEntries that need one: the interrupted ones, and
- * then the others, oldest first.  Raises 55000 if another statement has loaded one of the files.  Forgets the errors of
- * files that are gone.
+ * then the others, oldest first.  Raises 55000 if another statement has loaded one of the files, or this one a foreign
+ * table that has been dropped.  Forgets the errors of files that are gone.
  */
 extern List *htable_find_unloaded_files(const HtableLoad *load, const List *listing);
 
 /* These take lists of HtableFileEntry. */
+extern bool htable_files_are_loaded(const HtableLoad *load, const List *files);
 extern void htable_log_loaded_files(const HtableLoad *load, const List *files);
 extern void htable_log_interrupted_files(const HtableLoad *load, const List *files);
 extern void htable_log_failed_files(const HtableLoad *load, const List *files, const char *error);

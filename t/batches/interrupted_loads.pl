@@ -76,6 +76,21 @@ like(messages_of($pg->db, call_of($insert)), qr{"part/3": duplicate row key.*cou
 	'the next call tolerates those rows, but not the duplicate of another file');
 is(outcome($pg->db, 'SELECT count(*) FROM part') . leftovers(), 12_000, '... and leaves nothing to repair');
 
+$lake->put('part/4', records('landed', 30_000 .. 41_999));
+unlink $lake->directory . '/part/3';
+crash_in($insert, 1);
+unlink $lake->directory . '/part/4';
+is(outcome($pg->db, call_of($insert)) . ' ' . leftovers(), '0,0 partial commit',
+	'if such a file is removed, an operator is told of its part');
+$pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
+
+$lake->put('part/5', records('landed', 50_000 .. 61_999));
+crash_in($insert, 1);
+like($pg->refusal(call_of($insert .= ' ')), qr/^55000 .*another statement/, 'an edited statement is refused');
+$pg->run("UPDATE htable_loaded_files SET statement = '$insert'");
+is(outcome($pg->db, call_of($insert)) =~ s/,.*//r . outcome($pg->db, 'SELECT count(*) FROM part WHERE id >= 50000')
+	. leftovers(), '112000', '... until it has adopted the files, which it then completes');
+
 my $drawn = q{INSERT INTO drawn SELECT nextval('numbers'), note FROM drawn_files};
 declare(qw(drawn shared));
 $pg->run('CREATE SEQUENCE numbers');

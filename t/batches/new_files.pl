@@ -115,12 +115,27 @@ is(load($upsert) . ' ' . rows('replaced'), '2,3 1,2; 2,1', 'the oldest file load
 land('replaced/b', 2 => 3, 3 => 3);
 is(load($upsert) . ' ' . rows('replaced'), '1,2 1,2; 2,3; 3,3', 'an upsert loads a changed file again');
 
+my $declaration = 'CREATE FOREIGN TABLE replaced (id int, n int) SERVER hbase'
+	. " OPTIONS (table_name '@{[ $t->table('replaced') ]}', family 'd', key 'id', encoding 'binary',"
+	. q{ insert_mode 'upsert')};
+$db->do("DELETE FROM replaced WHERE id = 3; DROP FOREIGN TABLE replaced; $declaration");
+is(load($upsert), 'SQLSTATE 55000', 'a new declaration of the target does not load all files again');
+$db->do($db->errstr =~ /(UPDATE .*?;)/);
+is(load($upsert) . ' ' . rows('replaced'), '0,0 1,2; 2,3', '... and adopts them as the hint says');
+
+$db->do(q{CREATE FUNCTION picky() RETURNS trigger LANGUAGE plpgsql}
+	. q{ AS $$BEGIN IF NEW.id = 5 THEN RAISE SQLSTATE '55000'; END IF; RETURN NEW; END$$;}
+	. ' CREATE TRIGGER picky BEFORE INSERT ON replaced FOR EACH ROW EXECUTE FUNCTION picky()');
+land("replaced/$_", $_ => $_) for 5, 6;
+is(load($upsert) . ' ' . rows('replaced'), 'SQLSTATE 22000 1,2; 2,3; 6,6', 'no error of one row stops other files');
+
 $db->do('CREATE SEQUENCE numbers');
 my $set = 'ON CONFLICT (id) DO UPDATE SET n =';
 my $scenes = 0;
 for ([ 'local', "id, n FROM arrived $set excluded.n", '1,1' ],
 	[ 'local', "id, nextval('numbers') FROM arrived $set excluded.n", '1,1' ],
 	[ 'shared', 'id, extract(year FROM now()) FROM arrived ON CONFLICT DO NOTHING', '1,0' ],
+	[ 'local', "concat(id, n)::int, n FROM arrived $set coalesce(excluded.n, t.n)", '1,1' ],
 	[ 'local', "id, n FROM arrived $set t.n + excluded.n" ],
 	[ 'local', "id, n + (SELECT count(*) FROM THIS) FROM arrived $set excluded.n" ],
 	[ 'local', "nextval('numbers'), n FROM arrived $set excluded.n" ],
@@ -138,8 +153,8 @@ for ([ 'local', "id, n FROM arrived $set excluded.n", '1,1' ],
 	is(load($insert) . ' ' . outcome($db, "SELECT count(*) FROM $name"), ($wanted // 'SQLSTATE 22000') . ' 1',
 		"$kind: a touched file " . ($wanted ? 'loads again' : 'fails') . " with $select");
 }
-$db->do(q{DELETE FROM htable_loaded_files WHERE target = 'touched8'::regclass});
-is(load('INSERT INTO touched8 AS t SELECT id, n FROM arrived'), '1,1', '... until its row in the log is deleted');
+$db->do(q{DELETE FROM htable_loaded_files WHERE target = 'touched9'::regclass});
+is(load('INSERT INTO touched9 AS t SELECT id, n FROM arrived'), '1,1', '... until its row in the log is deleted');
 
 # ---- statements ----
 
@@ -157,6 +172,7 @@ unlink $lake->directory . '/days/dt=4/a';
 for ('a.id, n FROM arrived a JOIN kinds USING (id)', 'a.id, k.id FROM arrived a LEFT JOIN kinds k USING (id)',
 	'id, n FROM arrived WHERE id NOT IN (TABLE kinds)', 'id, g FROM arrived, generate_series(1, id) g',
 	'* FROM (WITH a AS MATERIALIZED (TABLE arrived), b AS (TABLE a) SELECT id, n FROM b) x',
+	'id, n FROM (SELECT *, now() FROM arrived) x JOIN generate_series(1, 2) id USING (id) WHERE id > 1',
 	'id, n FROM arrived WHERE false')
 {
 	$db->do('DROP TABLE days; CREATE TABLE days (id int, n int)');
@@ -169,7 +185,9 @@ for ((map { "INSERT INTO days SELECT $_" } 'id, sum(n) FROM arrived GROUP BY 1',
 		'id FROM kinds WHERE id NOT IN (SELECT id FROM arrived)', 'id, n FROM kinds LEFT JOIN arrived USING (id)',
 		'id, n FROM kinds k, LATERAL (SELECT n FROM arrived WHERE dt = k.id::text) a', 'a.id FROM arrived a, arrived b',
 		'* FROM (WITH a AS (TABLE arrived) SELECT a.id FROM a, a b) x', 'id FROM arrived WHERE random() < 0.5',
-		'id FROM arrived WHERE n < extract(year FROM now())', 'id FROM kinds', 'id FROM arrived RETURNING id'),
+		'id FROM arrived WHERE n < extract(year FROM now())', 'id FROM kinds', 'id FROM arrived RETURNING id',
+		'id FROM (SELECT id, n < extract(year FROM now()) AS is_due FROM arrived) x WHERE is_due',
+		q{nextval('numbers'), n FROM (SELECT DISTINCT n FROM arrived) x ON CONFLICT DO NOTHING}),
 	'INSERT INTO fleeting SELECT id FROM arrived', 'DELETE FROM days USING arrived')
 {
 	is(load($_) . ' ' . rows('days'), 'SQLSTATE 0A000 ', "refused: $_");

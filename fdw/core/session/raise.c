@@ -316,6 +316,8 @@ hint_of(rc_status status)
 			return "Check the realm's \"kdc\" in krb5.conf, and that the KDC can be reached from here.";
 		case RC_BAD_KEYTAB:
 			return "Check the options \"keytab\" and \"principal\" as the user that PostgreSQL runs as: klist -kt KEYTAB; kinit -kt KEYTAB PRINCIPAL.";
+		case RC_BAD_REGION_INFO:
+			return "Check the table hbase:meta with HBase's hbck.";
 		case RC_BAD_CLOCK:
 			return "Synchronize the clock of this machine (NTP).";
 		case RC_NO_SERVICE_PRINCIPAL:
