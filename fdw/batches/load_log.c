@@ -173,11 +173,11 @@ htable_find_unloaded_files(const HtableLoad *load, const List *listing)
 {
 	enum
 	{
-		PLACE, HAS_ROWS, HAS_OTHER_STATEMENT, HAS_OTHER_CONTENT, HAS_FAILED, IS_INTERRUPTED
+		PLACE, HAS_ROWS, HAS_OTHER_STATEMENT, HAS_OTHER_CONTENT, IS_IN_LOG, HAS_FAILED, IS_INTERRUPTED
 	};
 	const char *sql = "SELECT place, loaded_at IS NOT NULL OR interrupted IS TRUE, statement IS DISTINCT FROM $3,"
 		" (log.size, log.modified) IS DISTINCT FROM (listed.size, listed.modified),"
-		" error IS NOT NULL, interrupted IS TRUE"
+		" log.file IS NOT NULL, error IS NOT NULL, interrupted IS TRUE"
 		" FROM " FILES " LEFT JOIN %s AS log ON (target, server, log.file) = ($1, $2, listed.file)"
 		" WHERE loaded_at IS NULL OR (log.size, log.modified, statement) <> (listed.size, listed.modified, $3)"
 		" ORDER BY interrupted IS NOT TRUE, listed.modified, place";
@@ -198,8 +198,9 @@ htable_find_unloaded_files(const HtableLoad *load, const List *listing)
 		if (has_rows && DatumGetBool(row[HAS_OTHER_STATEMENT]))
 			raise_loaded_by_other_statement(load, entry);
 		*file = (HtableUnloadedFile) {
-			{pstrdup(entry->path), entry->size, entry->modified}, DatumGetBool(row[HAS_FAILED]),
-			DatumGetBool(row[IS_INTERRUPTED]), has_rows && DatumGetBool(row[HAS_OTHER_CONTENT])
+			{pstrdup(entry->path), entry->size, entry->modified}, DatumGetBool(row[IS_IN_LOG]),
+			DatumGetBool(row[HAS_FAILED]), DatumGetBool(row[IS_INTERRUPTED]),
+			has_rows && DatumGetBool(row[HAS_OTHER_CONTENT])
 		};
 		files = lappend(files, file);
 	}
@@ -208,25 +209,32 @@ htable_find_unloaded_files(const HtableLoad *load, const List *listing)
 
 /* ---- writing ---- */
 
-/* Stores the files with these values of loaded_at, interrupted and error.  `update` changes an existing row. */
+#define OR_UPDATE	" ON CONFLICT (target, server, file) DO UPDATE SET "
+
+/* Stores the files with these values of loaded_at, interrupted and error. */
 static void
-log_files(const HtableLoad *load, const List *files, const char *values, const char *update, const char *error)
+log_files(const HtableLoad *load, const List *files, const char *values, const char *on_conflict, const char *error)
 {
 	(void) execute_for_files(psprintf("INSERT INTO %s AS log (target, server, file, size, modified, statement,"
 									  " loaded_at, interrupted, error)"
-									  " SELECT $1, $2, file, size, modified, $3, %s FROM " FILES
-									  " ON CONFLICT (target, server, file) DO UPDATE SET %s",
-									  lock_log(load), values, update), load, files, error);
+									  " SELECT $1, $2, file, size, modified, $3, %s FROM " FILES "%s",
+									  lock_log(load), values, on_conflict), load, files, error);
 }
 
 #define REPLACE_ROW \
-	"(size, modified, statement, loaded_at, interrupted, error)" \
+	OR_UPDATE "(size, modified, statement, loaded_at, interrupted, error)" \
 	" = (excluded.size, excluded.modified, $3, excluded.loaded_at, excluded.interrupted, NULL)"
 
 void
 htable_log_loaded_files(const HtableLoad *load, const List *files)
 {
-	log_files(load, files, "now(), false, NULL", REPLACE_ROW, "");
+	bool		has_rows = false;
+	const ListCell *lc;
+
+	/* ON CONFLICT would double the cost of a row. */
+	foreach(lc, files)
+		has_rows |= ((const HtableUnloadedFile *) lfirst(lc))->is_in_log;
+	log_files(load, files, "now(), false, NULL", has_rows ? REPLACE_ROW : "", "");
 }
 
 /* A file that was being loaded again stays a changed one, which needs an upsert anyway. */
@@ -240,5 +248,5 @@ htable_log_interrupted_files(const HtableLoad *load, const List *files)
 void
 htable_log_failed_files(const HtableLoad *load, const List *files, const char *error)
 {
-	log_files(load, files, "NULL, false, $7", "(statement, error) = ($3, $7)", error);
+	log_files(load, files, "NULL, false, $7", OR_UPDATE "(statement, error) = ($3, $7)", error);
 }

@@ -13,7 +13,7 @@
 #include "utils/memutils.h"
 
 /* Limits of a group.  Larger ones would save few commits, and be read more often in the search for a damaged file. */
-#define MAX_GROUP_FILES		1000
+#define MAX_GROUP_FILES		4000
 #define MAX_GROUP_BYTES		(8 * 1024 * 1024)
 
 /* Each bulk load makes HBase flush its regions, so it gets larger groups. */

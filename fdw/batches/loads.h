@@ -40,6 +40,7 @@ extern QueryDesc *htable_start_allowed_load(HtableLoad *load, bool completes);
 typedef struct HtableUnloadedFile
 {
 	HtableFileEntry entry;		/* Must be first, since lists of HtableFileEntry point to it. */
+	bool		is_in_log;
 	bool		has_failed;		/* The last call could not load it. */
 	bool		is_interrupted;	/* The target may have a part of its rows. */
 	bool		has_changed;	/* The target has rows of it, but its size or time has changed since. */
@@ -55,9 +56,9 @@ extern void htable_create_load_log(const HtableLoad *load);
  */
 extern List *htable_find_unloaded_files(const HtableLoad *load, const List *listing);
 
-/* These take lists of HtableFileEntry. */
-extern bool htable_files_are_loaded(const HtableLoad *load, const List *files);
+/* This takes a list of HtableUnloadedFile, and the others lists of HtableFileEntry. */
 extern void htable_log_loaded_files(const HtableLoad *load, const List *files);
+extern bool htable_files_are_loaded(const HtableLoad *load, const List *files);
 extern void htable_log_interrupted_files(const HtableLoad *load, const List *files);
 extern void htable_log_failed_files(const HtableLoad *load, const List *files, const char *error);
 
