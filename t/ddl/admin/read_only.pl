@@ -67,7 +67,7 @@ my %changes = (
 	backup_end => '', backup_take_over => '');
 my %reads = (
 	(map { $_ => '' } qw(fdw_version fdw_options get_connections disconnect_all last_commit incomplete_commits
-		stat_servers mirrors mirror_errors moves backups)),
+		stat_servers stat_servers_2_1 statement_counters mirrors mirror_errors moves backups backup_health)),
 	(map { $_ => "'hbase'" } qw(disconnect list_snapshots list_tables servers)),
 	(map { $_ => "'hbase', '$table'" } qw(describe regions)),
 	defined_indexes => "'f'", unused_indexes => "(SELECT oid FROM pg_foreign_server WHERE srvname = 'hbase')",
@@ -81,11 +81,15 @@ my @local = qw(fdw_handler fdw_validator keep_cells stat_reset stat_servers_1_7 
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
 	. " WHERE starts_with(proname, 'htable_')") } ],
-	[ sort(keys %changes, keys %reads, @local, qw(move_concurrently move_abandon backup restore)) ],
+	[ sort(keys %changes, keys %reads, @local, qw(move_concurrently move_abandon backup restore in_batches
+		load_new_files)) ],
 	'every function of the extension is in one of these lists');
 is(refusal("SELECT htable_$_($changes{$_})"), '25006', "htable_$_ is refused") for sort keys %changes;
 is(refusal("CALL htable_move_concurrently($changes{move})"), '25006', 'htable_move_concurrently is refused');
 is(refusal("CALL htable_$_()"), '25006', "htable_$_ is refused") for qw(backup restore);
+$db->do(q{CREATE FOREIGN TABLE arrived (k text) SERVER staging OPTIONS (path 'absent/*.csv')});
+is(refusal("CALL htable_$_"), '25006', "htable_$_ is refused")
+	for q{in_batches('DELETE FROM f')}, q{load_new_files('INSERT INTO f TABLE arrived')};
 like(refusal("CALL htable_move_abandon('l')"), qr/no unfinished move/, 'htable_move_abandon runs, as a copy needs it');
 is(refusal("SELECT htable_$_($reads{$_})"), 'done', "htable_$_ works") for sort keys %reads;
 

@@ -59,8 +59,10 @@ is(query('SELECT k FROM shared UNION ALL SELECT k FROM t'), '1; 3', '... and not
 run(q{DELETE FROM t WHERE k = '3'});
 is(finish() . query('SELECT k FROM shared UNION ALL SELECT k FROM t'), '1; 1; 2', '... until it is free');
 
+# Only a table that is written under conditions is sent before the commit record, and so can arrive late.
+run('SET htable_fdw.enable_exclusive = off');
 cut(q{INSERT INTO shared VALUES ('2'); UPDATE t SET a = 1, note = 'cut here' WHERE k = '1'});
-run(q{UPDATE t SET b = 1 WHERE k = '1'});
+run('REINDEX INDEX t_a_b_idx');    # The new index lacks the entry that the COMMIT had written.
 $gate->deliver_lost_request;
 my $missing = q{SELECT sum(bad) FROM htable_check_table('t')};
 is(query($missing) . finish() . query($missing), '10', 'a row that has arrived late gets its entry');
