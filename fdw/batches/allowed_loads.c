@@ -16,77 +16,98 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
+#include "storage/bufmgr.h"
 
 /* ---- following values through subqueries ---- */
 
-/*
- * Returns the query of a subquery or a CTE, and then the queries that enclose it.  `queries` is such a list for the
- * entry's own query.  Returns NIL for other entries, and for a CTE that is recursive or has several readers.
- */
+/* Below, `queries` is a list of a query, and then of those that enclose it. */
+
+static const CommonTableExpr *
+find_cte(const RangeTblEntry *rte, const List *queries)
+{
+	ListCell   *lc;
+
+	foreach(lc, ((const Query *) list_nth(queries, (int) rte->ctelevelsup))->cteList)
+	{
+		if (strcmp(((const CommonTableExpr *) lfirst(lc))->ctename, rte->ctename) == 0)
+			return lfirst(lc);
+	}
+	elog(ERROR, "could not find CTE \"%s\"", rte->ctename);
+}
+
+/* Returns such a list for a subquery or a CTE.  Returns NIL for other entries, and within a CTE for itself. */
 static List *
 enter_subquery(const RangeTblEntry *rte, const List *queries)
 {
-	List	   *definers;
-	ListCell   *lc;
-
 	if (rte->rtekind == RTE_SUBQUERY)
 		return lcons(rte->subquery, list_copy(queries));
-	if (rte->rtekind != RTE_CTE)
+	if (rte->rtekind != RTE_CTE || rte->self_reference)
 		return NIL;
-	definers = list_copy_tail(queries, (int) rte->ctelevelsup);
-	foreach(lc, ((const Query *) linitial(definers))->cteList)
-	{
-		const CommonTableExpr *cte = lfirst(lc);
-
-		if (strcmp(cte->ctename, rte->ctename) == 0 && cte->cterefcount == 1 && !cte->cterecursive)
-			return lcons(cte->ctequery, definers);
-	}
-	return NIL;
+	return lcons(find_cte(rte, queries)->ctequery, list_copy_tail(queries, (int) rte->ctelevelsup));
 }
 
 typedef bool (*ExpressionTest) (Node *expression);
 
-/* Does an expression of the first of `queries` meet a test, or one from which it gets a value?  In doubt it does. */
+static bool depends_on(ExpressionTest test, Node *expression, const List *queries);
+
+static bool
+column_depends_on(ExpressionTest test, const Var *column, const List *queries)
+{
+	const RangeTblEntry *rte = rt_fetch(column->varno, ((const Query *) linitial(queries))->rtable);
+	const List *inner = enter_subquery(rte, queries);
+
+	if (inner != NIL)
+	{
+		Query	   *subquery = linitial(inner);
+
+		if (subquery->setOperations != NULL || column->varattno <= 0)
+			return depends_on(test, (Node *) subquery, inner);
+		return depends_on(test, (Node *) get_tle_by_resno(subquery->targetList, column->varattno), inner);
+	}
+	switch (rte->rtekind)
+	{
+		case RTE_RELATION:
+		case RTE_CTE:
+			return false;
+		case RTE_FUNCTION:
+			return depends_on(test, (Node *) rte->functions, queries);
+		case RTE_JOIN:
+			return depends_on(test, (Node *) rte->joinaliasvars, queries);
+		case RTE_VALUES:
+			return depends_on(test, (Node *) rte->values_lists, queries);
+		default:
+			return test(linitial(queries));
+	}
+}
+
+/* Does an expression meet a test, or one from which it gets a value?  In doubt it does. */
 static bool
 depends_on(ExpressionTest test, Node *expression, const List *queries)
 {
 	ListCell   *lc;
 
 	check_stack_depth();
-	foreach(lc, pull_vars_of_level(expression, 0))
+	CHECK_FOR_INTERRUPTS();
+	for (int level = 0; level < list_length(queries); level++)
 	{
-		const Var  *var = lfirst(lc);
-		const RangeTblEntry *rte = rt_fetch(var->varno, ((const Query *) linitial(queries))->rtable);
-		const List *inner = enter_subquery(rte, queries);
-		const Query *subquery = inner != NIL ? linitial(inner) : NULL;
-		bool		has_plain_column = subquery != NULL && subquery->setOperations == NULL && !rte->lateral &&
-			var->varattno > 0;
-		bool		depends;
-
-		if (rte->rtekind == RTE_RELATION)
-			depends = false;
-		else if (rte->rtekind == RTE_FUNCTION)
-			depends = depends_on(test, (Node *) rte->functions, queries);
-		else if (rte->rtekind == RTE_JOIN)
-			depends = depends_on(test, (Node *) rte->joinaliasvars, queries);
-		else if (has_plain_column)
-			depends = depends_on(test, (Node *) get_tle_by_resno(subquery->targetList, var->varattno), inner);
-		else
-			depends = test(llast(queries));
-		if (depends)
-			return true;
+		foreach(lc, pull_vars_of_level(expression, level))
+		{
+			if (column_depends_on(test, lfirst(lc), list_copy_tail(queries, level)))
+				return true;
+		}
 	}
 	return test(expression);
 }
 
 /* ---- running it again ---- */
 
-/* Apart from age(), PostgreSQL's own STABLE functions with arguments depend at most on settings, as casts do. */
+/* Apart from two, PostgreSQL's own STABLE functions with arguments depend at most on the settings that casts use. */
 static bool
 function_may_vary(Oid function, void *unused)
 {
 	bool		is_like_cast = function < FirstNormalObjectId && func_volatile(function) == PROVOLATILE_STABLE &&
-		get_func_nargs(function) > 0 && strcmp(get_func_name(function), "age") != 0;
+		get_func_nargs(function) > 0 && strcmp(get_func_name(function), "age") != 0 &&
+		strcmp(get_func_name(function), "current_setting") != 0;
 
 	return func_volatile(function) != PROVOLATILE_IMMUTABLE && !is_like_cast;
 }
@@ -224,6 +245,8 @@ item_passes_records_on(Node *item, const List *queries)
 			(keeps_right && item_passes_records_on(join->rarg, queries));
 	}
 	rte = rt_fetch(castNode(RangeTblRef, item)->rtindex, ((const Query *) linitial(queries))->rtable);
+	if (rte->rtekind == RTE_CTE && (find_cte(rte, queries)->cterefcount > 1 || find_cte(rte, queries)->cterecursive))
+		return false;
 	if ((inner = enter_subquery(rte, queries)) != NIL)
 		return !rte->lateral && query_passes_records_on(inner);
 	return rte->rtekind == RTE_RELATION && is_file_table(rte->relid) && !(rte->inh && has_subclass(rte->relid));
@@ -239,8 +262,8 @@ check_query_above_files(const List *queries)
 	if (query->hasAggs || query->hasWindowFuncs || query->groupingSets != NIL || query->havingQual != NULL)
 		htable_refuse_batches("It has an aggregate or a window function, which would see only some of the files.");
 	if (drops_duplicates && (insert->onConflict == NULL || key_may_vary(insert)))
-		htable_refuse_batches("It has DISTINCT or GROUP BY, which would see only some of the files, and no ON CONFLICT "
-							  "on a key from the records.");
+		htable_refuse_batches("It has DISTINCT or GROUP BY, which would see only some of the files. Add ON CONFLICT, "
+							  "and name columns in it that come from the records.");
 	if (query->limitCount != NULL || query->limitOffset != NULL)
 		htable_refuse_batches("It has LIMIT or OFFSET, so a file would count as loaded without all its records.");
 	if (depends_on(contain_mutable_functions, (Node *) query->jointree, queries))
@@ -293,22 +316,24 @@ typedef struct Partitions
 	int			keyed;			/* In HBase, where every table has a key. */
 	int			overwriting;	/* Also with insert_mode "upsert", or in mode "bulk". */
 	int			bulk;
+	bool		has_pages;		/* A local one may have rows. */
 	bool		has_triggers;
 	bool		has_before_triggers;	/* Row triggers that may give a record any key. */
 } Partitions;
 
-static bool
-has_insert_trigger_of_user(Relation rel)
+static void
+note_insert_triggers(Partitions *partitions, Relation rel)
 {
 	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
 	{
 		const Trigger *trigger = &rel->trigdesc->triggers[i];
 
-		if (TRIGGER_FOR_INSERT(trigger->tgtype) && trigger->tgenabled != TRIGGER_DISABLED &&
-			htable_trigger_is_of_user(trigger))
-			return true;
+		if (!TRIGGER_FOR_INSERT(trigger->tgtype) || trigger->tgenabled == TRIGGER_DISABLED ||
+			!htable_trigger_is_of_user(trigger))
+			continue;
+		partitions->has_triggers = true;
+		partitions->has_before_triggers |= TRIGGER_FOR_ROW(trigger->tgtype) && TRIGGER_FOR_BEFORE(trigger->tgtype);
 	}
-	return false;
 }
 
 static void
@@ -319,8 +344,8 @@ count_partition(Partitions *partitions, Relation rel)
 
 	if (rel->rd_rel->relpersistence == RELPERSISTENCE_UNLOGGED)
 		htable_refuse_batches("Its table is unlogged, so a crash would empty it while its files count as loaded.");
-	partitions->has_triggers |= has_insert_trigger_of_user(rel);
-	partitions->has_before_triggers |= rel->trigdesc != NULL && rel->trigdesc->trig_insert_before_row;
+	note_insert_triggers(partitions, rel);
+	partitions->has_pages |= rel->rd_rel->relkind == RELKIND_RELATION && RelationGetNumberOfBlocks(rel) > 0;
 	partitions->all += rel->rd_rel->relkind != RELKIND_PARTITIONED_TABLE;
 	partitions->foreign += rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE;
 	if (!htable_is_hbase_foreign_table(RelationGetRelid(rel)))
@@ -366,6 +391,7 @@ describe_load(const char *statement, Query *query)
 	load.server = GetForeignServer(GetForeignServerIdByRelId(find_table_of_files(query, tables)))->servername;
 	load.target = survey_target(rt_fetch(query->resultRelation, query->rtable)->relid, &partitions);
 	load.is_local = partitions.foreign == 0;
+	load.is_empty = load.is_local && !partitions.has_pages;
 	load.is_bulk = partitions.bulk == partitions.all;
 	load.is_upsert = has_arbiter || (clause != NULL ? partitions.keyed : partitions.overwriting) == partitions.all;
 	load.is_repeatable = is_repeatable(query, tables) && !partitions.has_before_triggers;

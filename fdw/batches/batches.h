@@ -99,6 +99,7 @@ typedef struct HtableRun
 	Oid			target;
 	const char *statement;
 	const char *server;			/* For a load, the name of the foreign server of its files; otherwise empty. */
+	TimestampTz started_at;		/* Only set in a run that has been found. */
 } HtableRun;
 
 typedef struct HtableBatch

@@ -16,6 +16,7 @@
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/timestamp.h"
 
 #define LOG_NAME	"htable_loaded_files"
 
@@ -55,9 +56,9 @@ lock_log(const HtableLoad *load)
 	return name;
 }
 
-/* Runs a statement with the target, the server, the load's statement, the files and an error as $1 to $7. */
+/* Runs a statement with the target, the server, the load's statement, the files and a text as $1 to $7. */
 static List *
-execute_for_files(const char *sql, const HtableLoad *load, const List *files, const char *error)
+execute_for_files(const char *sql, const HtableLoad *load, const List *files, const char *text)
 {
 	ArrayBuildState *paths = initArrayResult(TEXTOID, CurrentMemoryContext, false);
 	ArrayBuildState *sizes = initArrayResult(INT8OID, CurrentMemoryContext, false);
@@ -78,7 +79,7 @@ execute_for_files(const char *sql, const HtableLoad *load, const List *files, co
 													  {TEXTARRAYOID, makeArrayResult(paths, context)},
 													  {INT8ARRAYOID, makeArrayResult(sizes, context)},
 													  {TIMESTAMPTZARRAYOID, makeArrayResult(times, context)},
-													  HTABLE_TEXT(error)));
+													  HTABLE_TEXT(text)));
 }
 
 void
@@ -113,31 +114,33 @@ raise_loaded_by_other_statement(const HtableLoad *load, const HtableFileEntry *f
 					 "or delete their rows to load them again.", lock_log(load))));
 }
 
-#define IS_OF_DROPPED_TARGET "statement = $3 AND NOT EXISTS (SELECT FROM pg_class WHERE oid = target)"
+#define IS_OF_DROPPED_TARGET	"NOT EXISTS (SELECT FROM pg_class WHERE oid = target)"
 
-/* A dropped local table has taken its rows along.  A foreign table may have been declared again on the same rows. */
+/* A target without rows in the log may be a new declaration or a copy of one that has loaded the files. */
 static void
-settle_rows_of_former_target(const HtableLoad *load)
+settle_rows_of_former_target(const HtableLoad *load, const List *listing)
 {
 	const char *log = lock_log(load);
 	List	   *found;
 	Oid			former;
 
-	if (load->is_local)
+	if (load->is_empty)
 	{
-		(void) execute_for_files(psprintf("DELETE FROM %s WHERE " IS_OF_DROPPED_TARGET, log), load, NIL, "");
+		(void) execute_for_files(psprintf("DELETE FROM %s WHERE statement = $3 AND " IS_OF_DROPPED_TARGET, log), load,
+								 NIL, "");
 		return;
 	}
-	found = execute_for_files(psprintf("SELECT target FROM %s WHERE " IS_OF_DROPPED_TARGET " LIMIT 1", log), load, NIL,
-							  "");
+	found = execute_for_files(psprintf("SELECT target FROM %s WHERE server = $2 AND file = ANY ($4)"
+									   " AND (loaded_at IS NOT NULL OR interrupted) AND " IS_OF_DROPPED_TARGET
+									   " ORDER BY statement = $3 DESC LIMIT 1", log), load, listing, "");
 	if (found == NIL)
 		return;
 	former = DatumGetObjectId(((Datum *) linitial(found))[0]);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("this statement has loaded files into a table that has been dropped"),
-			 errdetail("Loading them again could undo later changes of their rows."),
-			 errhint("If the new table has these rows, run: UPDATE %s SET target = %u WHERE target = %u; "
+			 errmsg("these files have been loaded into a table that has been dropped"),
+			 errdetail("If this table replaces it, loading them again would repeat their rows, or undo changes."),
+			 errhint("If this table has their rows, run: UPDATE %s SET target = %u WHERE target = %u; "
 					 "otherwise run: DELETE FROM %s WHERE target = %u;", log, load->target, former, log, former)));
 }
 
@@ -159,11 +162,11 @@ forget_errors_of_unlisted_files(const HtableLoad *load, const List *listing)
 }
 
 bool
-htable_files_are_loaded(const HtableLoad *load, const List *files)
+htable_files_are_loaded(const HtableLoad *load, const List *files, TimestampTz since)
 {
 	List	   *loaded = execute_for_files(psprintf("SELECT FROM %s WHERE (target, server) = ($1, $2)"
-													" AND file = ANY ($4) AND loaded_at IS NOT NULL", lock_log(load)),
-										   load, files, "");
+													" AND file = ANY ($4) AND loaded_at >= $7::timestamptz",
+													lock_log(load)), load, files, timestamptz_to_str(since));
 
 	return list_length(loaded) == list_length(files);
 }
@@ -185,7 +188,7 @@ htable_find_unloaded_files(const HtableLoad *load, const List *listing)
 	ListCell   *lc;
 
 	if (!has_row(load, "true"))
-		settle_rows_of_former_target(load);
+		settle_rows_of_former_target(load, listing);
 	if (has_row(load, "loaded_at IS NULL"))
 		forget_errors_of_unlisted_files(load, listing);
 	foreach(lc, execute_for_files(psprintf(sql, lock_log(load)), load, listing, ""))

@@ -104,8 +104,8 @@ log_interrupted_runs(void *arg)
 }
 
 /*
- * Ends the runs whose files are complete now.  If this statement has failed to complete its own, an operator gets the
- * journal's entries.  The run of another statement waits for the call of that.
+ * Ends the runs whose files are complete now.  If this statement cannot complete its own, an operator gets the
+ * journal's entries.  Other runs stay, and raise an alert.
  */
 static void
 end_interrupted_runs(void *arg)
@@ -117,11 +117,12 @@ end_interrupted_runs(void *arg)
 	{
 		const HtableRun *run = lfirst(lc);
 		HtableLoad	its_load = {run->statement, call->load.target, run->server};
-		bool		is_complete = htable_files_are_loaded(&its_load, files_of_run(run));
+		bool		is_complete = htable_files_are_loaded(&its_load, files_of_run(run), run->started_at);
+		bool		needs_operator = strcmp(run->statement, call->load.statement) == 0 && !call->load.can_complete;
 
 		if (is_complete)
 			htable_remove_entries_of_run(run);
-		if (is_complete || strcmp(run->statement, call->load.statement) == 0)
+		if (is_complete || needs_operator)
 			htable_delete_run(run);
 	}
 }

@@ -22,6 +22,7 @@ typedef struct HtableLoad
 	Oid			target;			/* For a parent of htable_add_parent, its partition. */
 	const char *server;			/* Name of the foreign server of the files. */
 	bool		is_local;		/* No partition of the target is a foreign table. */
+	bool		is_empty;		/* It certainly has no rows. */
 	bool		is_bulk;		/* All partitions are written in mode "bulk". */
 	bool		is_upsert;		/* A record whose key exists makes neither an error nor a second row. */
 	bool		is_repeatable;	/* A record has the same effect each time. */
@@ -51,14 +52,14 @@ extern void htable_create_load_log(const HtableLoad *load);
 
 /*
  * Returns an HtableUnloadedFile for those of the listed HtableFileEntries that need one: the interrupted ones, and
- * then the others, oldest first.  Raises 55000 if another statement has loaded one of the files, or this one a foreign
- * table that has been dropped.  Forgets the errors of files that are gone.
+ * then the others, oldest first.  Raises 55000 if another statement has loaded one of the files, or if the target may
+ * replace a table that has received one.  Forgets the errors of files that are gone.
  */
 extern List *htable_find_unloaded_files(const HtableLoad *load, const List *listing);
 
 /* This takes a list of HtableUnloadedFile, and the others lists of HtableFileEntry. */
 extern void htable_log_loaded_files(const HtableLoad *load, const List *files);
-extern bool htable_files_are_loaded(const HtableLoad *load, const List *files);
+extern bool htable_files_are_loaded(const HtableLoad *load, const List *files, TimestampTz since);
 extern void htable_log_interrupted_files(const HtableLoad *load, const List *files);
 extern void htable_log_failed_files(const HtableLoad *load, const List *files, const char *error);
 

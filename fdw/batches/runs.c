@@ -17,6 +17,7 @@
 #include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/timestamp.h"
 
 #define RUN_COLUMNS		10
 #define KEYS_TABLE		"htable_batch_keys"
@@ -79,7 +80,7 @@ find_runs(const char *condition, const HtableParameter *parameters)
 
 	foreach(lc, execute(psprintf("SELECT id, rows_changed, rows_left,"
 								 " (SELECT coalesce(max(batch), 0) FROM %s WHERE run = id), origin, target, statement,"
-								 " server FROM %s WHERE %s", KEYS, RUNS, condition), parameters))
+								 " server, started_at FROM %s WHERE %s", KEYS, RUNS, condition), parameters))
 	{
 		const Datum *row = lfirst(lc);
 		HtableRun  *run = palloc_object(HtableRun);
@@ -87,7 +88,7 @@ find_runs(const char *condition, const HtableParameter *parameters)
 		*run = (HtableRun) {
 			DatumGetInt64(row[0]), DatumGetInt64(row[1]), DatumGetInt64(row[2]), DatumGetInt64(row[3]),
 			TextDatumGetCString(row[4]), DatumGetObjectId(row[5]), TextDatumGetCString(row[6]),
-			TextDatumGetCString(row[7])
+			TextDatumGetCString(row[7]), DatumGetTimestampTz(row[8])
 		};
 		runs = lappend(runs, run);
 	}

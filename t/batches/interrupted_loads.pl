@@ -80,9 +80,9 @@ $lake->put('part/4', records('landed', 30_000 .. 41_999));
 unlink $lake->directory . '/part/3';
 crash_in($insert, 1);
 unlink $lake->directory . '/part/4';
-is(outcome($pg->db, call_of($insert)) . ' ' . leftovers(), '0,0 partial commit',
-	'if such a file is removed, an operator is told of its part');
-$pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
+is(outcome($pg->db, call_of($insert)) . ' ' . leftovers(), '0,0 unfinished run',
+	'if such a file is removed, the alert stays');
+$pg->run('DELETE FROM htable_batch_runs', 'SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
 
 $lake->put('part/5', records('landed', 50_000 .. 61_999));
 crash_in($insert, 1);
@@ -90,6 +90,18 @@ like($pg->refusal(call_of($insert .= ' ')), qr/^55000 .*another statement/, 'an 
 $pg->run("UPDATE htable_loaded_files SET statement = '$insert'");
 is(outcome($pg->db, call_of($insert)) =~ s/,.*//r . outcome($pg->db, 'SELECT count(*) FROM part WHERE id >= 50000')
 	. leftovers(), '112000', '... until it has adopted the files, which it then completes');
+
+my $upsert = 'INSERT INTO again TABLE again_files';
+declare('again', 'shared', ", insert_mode 'upsert'");
+$lake->put('again/1', records('old', 1 .. 12_000));
+$pg->run(call_of($upsert));
+$lake->put('again/1', records('landed', 1 .. 12_000));
+crash_in($upsert, 1);
+unlink $lake->directory . '/again/1';
+is(outcome($pg->db, call_of($upsert)) . ' ' . leftovers(), '0,0 unfinished run',
+	'an earlier version of a file does not count as its completion');
+$lake->put('again/1', records('newest', 1 .. 12_000));
+is(outcome($pg->db, call_of($upsert)) . leftovers(), '1,12000', '... but a later one does');
 
 my $drawn = q{INSERT INTO drawn SELECT nextval('numbers'), note FROM drawn_files};
 declare(qw(drawn shared));

@@ -119,7 +119,7 @@ my $declaration = 'CREATE FOREIGN TABLE replaced (id int, n int) SERVER hbase'
 	. " OPTIONS (table_name '@{[ $t->table('replaced') ]}', family 'd', key 'id', encoding 'binary',"
 	. q{ insert_mode 'upsert')};
 $db->do("DELETE FROM replaced WHERE id = 3; DROP FOREIGN TABLE replaced; $declaration");
-is(load($upsert), 'SQLSTATE 55000', 'a new declaration of the target does not load all files again');
+is(load("$upsert WHERE n > 0"), 'SQLSTATE 55000', 'a new declaration of the target does not load all files again');
 $db->do($db->errstr =~ /(UPDATE .*?;)/);
 is(load($upsert) . ' ' . rows('replaced'), '0,0 1,2; 2,3', '... and adopts them as the hint says');
 
@@ -140,6 +140,7 @@ for ([ 'local', "id, n FROM arrived $set excluded.n", '1,1' ],
 	[ 'local', "id, n + (SELECT count(*) FROM THIS) FROM arrived $set excluded.n" ],
 	[ 'local', "nextval('numbers'), n FROM arrived $set excluded.n" ],
 	[ 'shared', 'extract(microseconds FROM now()), n FROM arrived ON CONFLICT DO NOTHING' ],
+	[ 'local', "id + length(current_setting('application_name')), n FROM arrived $set excluded.n" ],
 	[ 'keyless', 'id, n FROM arrived ON CONFLICT DO NOTHING' ],
 	[ 'keyless', 'id, n FROM arrived' ])
 {
@@ -153,8 +154,8 @@ for ([ 'local', "id, n FROM arrived $set excluded.n", '1,1' ],
 	is(load($insert) . ' ' . outcome($db, "SELECT count(*) FROM $name"), ($wanted // 'SQLSTATE 22000') . ' 1',
 		"$kind: a touched file " . ($wanted ? 'loads again' : 'fails') . " with $select");
 }
-$db->do(q{DELETE FROM htable_loaded_files WHERE target = 'touched9'::regclass});
-is(load('INSERT INTO touched9 AS t SELECT id, n FROM arrived'), '1,1', '... until its row in the log is deleted');
+$db->do(q{DELETE FROM htable_loaded_files WHERE target = 'touched10'::regclass});
+is(load('INSERT INTO touched10 AS t SELECT id, n FROM arrived'), '1,1', '... until its row in the log is deleted');
 
 # ---- statements ----
 
@@ -173,12 +174,20 @@ for ('a.id, n FROM arrived a JOIN kinds USING (id)', 'a.id, k.id FROM arrived a 
 	'id, n FROM arrived WHERE id NOT IN (TABLE kinds)', 'id, g FROM arrived, generate_series(1, id) g',
 	'* FROM (WITH a AS MATERIALIZED (TABLE arrived), b AS (TABLE a) SELECT id, n FROM b) x',
 	'id, n FROM (SELECT *, now() FROM arrived) x JOIN generate_series(1, 2) id USING (id) WHERE id > 1',
+	'id, n FROM arrived JOIN (VALUES (1), (2)) v (id) USING (id), LATERAL (SELECT -n AS m) x WHERE m < 0',
+	'id, n FROM arrived JOIN (WITH RECURSIVE r (id) AS (SELECT 1 UNION SELECT 2 FROM r) TABLE r) r USING (id)',
 	'id, n FROM arrived WHERE false')
 {
-	$db->do('DROP TABLE days; CREATE TABLE days (id int, n int)');
+	$db->do('DROP TABLE days; CREATE TABLE days (id int, n int, number serial)');
 	load("INSERT INTO days SELECT $_");
 	is(rows('days'), outcome($db, "SELECT $_"), "allowed: $_");
 }
+my $plain = 'INSERT INTO days SELECT id, n FROM arrived';
+$db->do('DROP TABLE days; CREATE TABLE days (id int, n int); TRUNCATE htable_loaded_files');
+load($plain);
+$db->do('CREATE TABLE copied AS TABLE days; DROP TABLE days; ALTER TABLE copied RENAME TO days');
+is(load($plain), 'SQLSTATE 55000', 'a copy that has replaced the target does not get the files again');
+
 $db->do('DROP TABLE days; CREATE TABLE days (id int, n int); CREATE UNLOGGED TABLE fleeting (id int)');
 for ((map { "INSERT INTO days SELECT $_" } 'id, sum(n) FROM arrived GROUP BY 1', 'DISTINCT id, n FROM arrived',
 		'id, row_number() OVER () FROM arrived', 'id, n FROM arrived LIMIT 2', 'id FROM arrived UNION ALL TABLE kinds',

@@ -98,6 +98,18 @@ step('a page of a wide row', owner => '4999; 5000', q{SELECT ext.htable_create_t
 step('... and its counters', owner => '2; 9', q{INSERT INTO tally VALUES ('a', 7, 2), ('b', 7, 2)
 	ON CONFLICT (k, q) DO UPDATE SET n = tally.n + excluded.n RETURNING n});
 
+step('a change in batches', owner => 8000, q{CALL ext.htable_in_batches('UPDATE item SET v = upper(v)')});
+
+$pg->session('app')->do(<<"SQL");
+COPY (SELECT 'f' || n AS k, n FROM generate_series(1, 2000) n) TO '$pg->{home}/landed.csv' (FORMAT csv, HEADER);
+CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$pg->{home}');
+CREATE FOREIGN TABLE arrived (k text, n int) SERVER lake OPTIONS (path '*.csv');
+GRANT SELECT ON arrived TO owner
+SQL
+step('a load of new files', owner => '1,2000',
+	q{CALL ext.htable_load_new_files('INSERT INTO item SELECT k, n FROM arrived')});
+step('... and their purge', owner => 2000, q{CALL ext.htable_in_batches($$DELETE FROM item WHERE k < 'k'$$)});
+
 # ---- an exclusive table ----
 
 step('the first backup', postgres => 0, q{CALL ext.htable_backup(ttl => '14 days')},
