@@ -5,7 +5,7 @@
  * The groups together do what the whole statement does if each record makes its rows regardless of the other records,
  * and of the time.  DDL may run between groups, so each of them is checked.
  */
-#include "loads.h"
+#include "file_loads.h"
 #include "fdw/ddl/alter/alter.h"
 #include "fdw/write/modify/modify.h"
 

@@ -7,8 +7,8 @@
  * first, so a failure can leave a batch that is listed, but written in part.  Then the commit journal has an entry with
  * the run's ID, and keeps it until the next call has settled it.  A listed batch without an entry has written nothing.
  *
- * Read in_batches.c first.  transactions.c has what does not depend on the kind of statement, and loads.h the procedure
- * for files.
+ * Read in_batches.c first.  transactions.c has what does not depend on the kind of statement, and file_loads.h the
+ * procedure for files.
  */
 #ifndef HTABLE_BATCHES_H
 #define HTABLE_BATCHES_H

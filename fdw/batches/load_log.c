@@ -6,7 +6,7 @@
  * here run as the caller.  A file is identified by its server's name and its path, since a table of files may be
  * declared again.  Every later release must read these columns.
  */
-#include "loads.h"
+#include "file_loads.h"
 
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"

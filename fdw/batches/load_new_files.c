@@ -5,7 +5,7 @@
  * If a group fails, its halves are loaded, down to the single file.  No failure is final, since the target may be
  * its cause: each call tries the file again, and ends with an error.
  */
-#include "loads.h"
+#include "file_loads.h"
 #include "fdw/write/journal/journal.h"
 
 #include "miscadmin.h"

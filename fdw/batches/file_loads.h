@@ -1,5 +1,5 @@
 /*
- * loads.h
+ * file_loads.h
  *		CALL htable_load_new_files(): an INSERT that runs for each group of the files that its table has not received.
  *
  * A group's transaction also records its files in the table htable_loaded_files, the "log".  Each group is a run of
@@ -7,8 +7,8 @@
  *
  * Read load_new_files.c first.
  */
-#ifndef HTABLE_LOADS_H
-#define HTABLE_LOADS_H
+#ifndef HTABLE_FILE_LOADS_H
+#define HTABLE_FILE_LOADS_H
 
 #include "batches.h"
 #include "fdw/files/files.h"
@@ -63,4 +63,4 @@ extern bool htable_files_are_loaded(const HtableLoad *load, const List *files, T
 extern void htable_log_interrupted_files(const HtableLoad *load, const List *files);
 extern void htable_log_failed_files(const HtableLoad *load, const List *files, const char *error);
 
-#endif							/* HTABLE_LOADS_H */
+#endif							/* HTABLE_FILE_LOADS_H */
