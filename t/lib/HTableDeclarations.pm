@@ -59,7 +59,8 @@ my %types = (
 	timestamptz => {
 		values => [ map {"'$_+00'"} '2002-02-03 04:05:06.789', '2025-12-31 23:59:59',
 			'2026-01-01', '2026-01-01 05:00', '1999-12-31', '1969-07-21' ],
-		ways => [ @everywhere, @sorted, @unix_times, 'binary', 'binary order=desc', '+hive' ]
+		ways => [ @everywhere, @sorted, @unix_times, 'binary', 'binary order=desc', '+hive',
+			'text format=epoch_milliseconds order=desc' ]
 	},
 	date => {
 		values => [ "'1960-02-29'", "'2001-02-03'", "'2026-01-01'", "'2026-01-02'" ],
@@ -85,6 +86,7 @@ sub restrict_to_release
 	my ($version) = @_;
 	my $ways = $types{timestamptz}{ways};
 	@$ways = grep { !/epoch_(?:micro|nano)/ } @$ways if $version =~ /^1\.[0-6]$/;
+	@$ways = grep { !/^text .*order=desc/ } @$ways if $version =~ /^(?:1\.\d+|2\.0)$/;
 	return;
 }
 
@@ -99,9 +101,9 @@ sub values_of
 	my $options = $column->{options} // {};
 	my @values = @{ $column->{values} // $types{ $column->{type} }{values} };
 	@values = grep { !/^-/ } @values if $options->{unsigned} || ($options->{format} // '') eq '0000';
-	# A Unix time in a row key has the number of digits that it has today.
+	# A Unix time in a row key has the number of digits that it has today, and a reversed one is not negative.
 	@values = grep { !/^'19/ } @values
-		if $column->{is_key} && $options->{encoding} eq 'text' && ($options->{format} // '') =~ /^epoch/;
+		if ($column->{is_key} || $options->{order}) && $options->{encoding} eq 'text' && ($options->{format} // '') =~ /^epoch/;
 	# An empty row key is refused, and Phoenix stores an empty string as NULL.
 	@values = grep { $_ ne "''" } @values if $column->{is_whole_key} || ($options->{encoding} // '') eq 'phoenix';
 	return map { "($_)::" . _sql_type($column) } @values;

@@ -9,6 +9,9 @@
  *
  * Bytes are parsed leniently, and accepted only if encoding their count gives the same bytes.  Nothing is rounded,
  * except the nanoseconds of a cell, which therefore has several spellings and no pushdown.
+ *
+ * This file deals in ascending bytes, which codec.c and pushdown complement for descending order.  So for a reversed
+ * time in text, the decimal digits of Java's Long.MAX_VALUE - x, it writes the complement of those digits.
  */
 #include "codec_kind.h"
 
@@ -23,6 +26,9 @@
 /* Number of decimal digits that always fit in an int64. */
 #define INT64_SAFE_DIGITS		18
 
+/* Number of decimal digits of Long.MAX_VALUE, and of a reversed time. */
+#define REVERSED_TIME_DIGITS	19
+
 /* A time in 2020, in microseconds since 1970.  Its number of digits is the default width of a Unix time in a key. */
 #define TYPICAL_UNIX_TIME_US	(INT64CONST(1600000000) * USECS_PER_SEC)
 
@@ -32,6 +38,7 @@ struct HtableFormatUnits
 	HtableValueFormat format;	/* The parsed option; its width is 0 for plain decimal numbers. */
 	Oid			type;
 	bool		is_binary;
+	bool		is_reversed_text;	/* The digits are those of Long.MAX_VALUE minus the number. */
 	bool		trims_fraction; /* Whether fractional seconds are written without trailing zeros. */
 	/* Length in microseconds of the unit in which values are counted: the coarser of the format's and the type's. */
 	int64		unit;
@@ -139,6 +146,12 @@ put_stored_number(const HtableCodec *codec, int64 number, uint8_t *out)
 {
 	if (codec->width == 0)
 		return pg_lltoa(number, (char *) out);
+	if (codec->counting->is_reversed_text)
+	{
+		write_zero_padded_digits((char *) out, codec->width, PG_INT64_MAX - number);
+		rc_ordered_flip(out, codec->width);
+		return codec->width;
+	}
 	if (codec->counting->is_binary)
 		htable_offset_put(codec, number, out);
 	else
@@ -158,6 +171,15 @@ htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 	return put_stored_number(codec, (count + format_units->shift) * format_units->scale, out);
 }
 
+static const char *
+complement_of(const char *data, Size len)
+{
+	rc_bytes	copy = htable_bytes_copy(htable_bytes_view(data, len));
+
+	rc_ordered_flip(unconstify(uint8_t *, copy.data), len);
+	return (const char *) copy.data;
+}
+
 /* Parses the bytes of put_stored_number, without validation.  Binary data must have the codec's width. */
 static int64
 parse_stored_number(const HtableCodec *codec, const char *data, Size len)
@@ -165,6 +187,8 @@ parse_stored_number(const HtableCodec *codec, const char *data, Size len)
 	char		bytes[sizeof(int64)];
 	int64		number;
 
+	if (codec->counting->is_reversed_text)
+		return (PG_INT64_MAX - parse_digits_unchecked(complement_of(data, len), len)) & PG_INT64_MAX;
 	if (!codec->counting->is_binary)
 		return (int64) (len > 0 && data[0] == '-' ? 0 - parse_digits_unchecked(data + 1, len - 1) :
 						parse_digits_unchecked(data, len));
@@ -224,6 +248,8 @@ htable_report_format_mismatch(const HtableCodec *codec, const char *data, Size l
 	bool		has_digits = is_time && format_units->format.kind == HTABLE_SPELL_EPOCH && !format_units->is_binary &&
 		codec->width > 0;
 
+	if (codec->descending)
+		data = complement_of(data, len);
 	return htable_bad_value(bad, is_time ? ERRCODE_INVALID_DATETIME_FORMAT : ERRCODE_INVALID_TEXT_REPRESENTATION,
 							"\"%s\" is not a value of type %s in format \"%s\"%s", htable_show_bytes(data, len),
 							format_type_with_typemod(codec->typid, codec->typmod), codec->format,
@@ -425,6 +451,18 @@ set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState
 	return NULL;
 }
 
+/* Sets the width and range of a reversed time in text; returns NULL, or the reason for refusing it. */
+static const char *
+set_reversed_time_width(HtableFormatUnits *format_units, const HtableColumnOptions *options)
+{
+	if (options->length > 0 && options->length != REVERSED_TIME_DIGITS)
+		return psprintf("Long.MAX_VALUE minus a time has %d digits. Declare another reversed number as bigint, "
+						"with a format of zeros.", REVERSED_TIME_DIGITS);
+	format_units->format.width = REVERSED_TIME_DIGITS;
+	limit_to_stored_range(format_units, 0, PG_INT64_MAX - power_of_ten(REVERSED_TIME_DIGITS - 1));
+	return NULL;
+}
+
 /* Fills *kind for an integer, date or time.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
 init_integer_or_datetime_format(HtableCodecState *state, HtableFormatUnits *format_units,
@@ -439,7 +477,9 @@ init_integer_or_datetime_format(HtableCodecState *state, HtableFormatUnits *form
 		return "A date or timestamp needs YYYY in its pattern, and a time cannot have it.";
 	if (format_units->type == TIMEOID && format->unit == USECS_PER_DAY)
 		return "A time has no days.";
-	if (format->kind != HTABLE_SPELL_PATTERN)
+	if (format_units->is_reversed_text)
+		reason = set_reversed_time_width(format_units, options);
+	else if (format->kind != HTABLE_SPELL_PATTERN)
 		reason = format_units->is_binary ? set_binary_format_width(format_units, codec, options) :
 			set_decimal_format_width(format_units, state, options);
 	format_units->rounds = format->in_nanoseconds && format_units->unit == 1 && !state->in_key;
@@ -474,6 +514,9 @@ choose_codec_kind_for_format(HtableCodecState *state, const HtableColumnOptions 
 		(format->kind != HTABLE_SPELL_EPOCH || (!format_units->is_binary && encoding != HTABLE_ENCODING_JSON)))
 		return psprintf("Encoding \"%s\" has its own bytes. "
 						"If the column is stored as text, give it encoding \"text\".", htable_encoding_name(encoding));
+	format_units->is_reversed_text = !format_units->is_binary && options->order == HTABLE_ORDER_DESC;
+	if (format_units->is_reversed_text && format->kind != HTABLE_SPELL_EPOCH)
+		return "In text, \"order\" \"desc\" needs an epoch format, such as \"epoch_milliseconds\".";
 	if (format->kind == HTABLE_SPELL_CANONICAL && !is_time && !htable_type_is_integer(type))
 	{
 		const HtableCodecKind *of_hive = encoding == HTABLE_ENCODING_HIVE ? htable_hive_kind(state, column_name) : NULL;

@@ -399,6 +399,7 @@ typedef struct HtableColumnOptions
 	HtableMapEncoding map_encoding;
 	int			length;
 	bool		is_unsigned;
+	bool		derived;
 	HtableLengthPrefix length_prefix;
 	int			element;
 	int			position;

@@ -1,6 +1,6 @@
 /*
  * keycompute.c
- *		Computes a part of the row key that is a generated column of other parts, such as a hash prefix.
+ *		Computes a part of the row key that is a generated column of other parts or of sources, such as a hash prefix.
  *
  * The expression is evaluated on the values decoded from the bytes of its source parts.  These are the values that
  * a row with such a key was inserted with, whichever types the query has compared them with.  If the expression
@@ -35,7 +35,7 @@ htable_computation_begin(const HtableMapping *mapping, List *cond)
 	computation->expr = ExecInitExpr(lfourth(cond), NULL);
 	computation->is_built_in = htable_computed_is_built_in(cond);
 	computation->econtext = CreateStandaloneExprContext();
-	computation->econtext->ecxt_param_list_info = makeParamList(mapping->nkeys);
+	computation->econtext->ecxt_param_list_info = makeParamList(htable_parts_and_sources(mapping));
 	return computation;
 }
 

@@ -357,7 +357,7 @@ count_combinations(const List *sources, HtableRangeSet **sets, double chains)
 static HtableRangeSet *
 chain_computed(const Scope *scope, HtableRangeSet **sets, int first, double chains)
 {
-	Size		size = sizeof(HtableRangeSet *) * scope->mapping->nkeys;
+	Size		size = sizeof(HtableRangeSet *) * htable_parts_and_sources(scope->mapping);
 	List	   *cond;
 	int			count;
 	int			part;
@@ -449,7 +449,7 @@ eval_or(const Scope *scope, HtableRangeSet **around, List *cond)
 static HtableRangeSet *
 eval_all(const Scope *scope, HtableRangeSet **around, List *conds)
 {
-	Size		size = sizeof(HtableRangeSet *) * Max(scope->mapping->nkeys, 1);
+	Size		size = sizeof(HtableRangeSet *) * Max(htable_parts_and_sources(scope->mapping), 1);
 	HtableRangeSet **sets = palloc(size);
 	HtableRangeSet *keys;
 	List	   *several = NIL;
@@ -489,7 +489,7 @@ HtableRangeSet *
 htable_pushdown_ranges_behind(List *conds, const HtableMapping *mapping, const HtableValues *values, HtableBytes key, int nparts)
 {
 	Scope		scope = {mapping, values};
-	HtableRangeSet **sets = palloc0(sizeof(HtableRangeSet *) * Max(mapping->nkeys, 1));
+	HtableRangeSet **sets = palloc0(sizeof(HtableRangeSet *) * Max(htable_parts_and_sources(mapping), 1));
 	HtableBytes rest = {key.data + mapping->key_prefix.len, key.len - mapping->key_prefix.len};
 	ListCell   *lc;
 

@@ -323,11 +323,20 @@ copy_mapping(const HtableMapping *mapping)
 			columns[i].codec = htable_codec_copy(columns[i].codec);
 	}
 	if (mapping->keys != NULL)
-		copy->keys = palloc(sizeof(HtableKeyPart) * mapping->nkeys);
+		copy->keys = palloc(sizeof(HtableKeyPart) * htable_parts_and_sources(mapping));
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		copy->keys[i] = mapping->keys[i];
 		copy->keys[i].column = corresponding_column_in_copy(copy, mapping->keys[i].column);
+	}
+	for (int i = mapping->nkeys; i < htable_parts_and_sources(mapping); i++)
+	{
+		HtableColumn *source = palloc(sizeof(HtableColumn));
+
+		*source = *mapping->keys[i].column;
+		source->codec = htable_codec_copy(source->codec);
+		copy->keys[i] = mapping->keys[i];
+		copy->keys[i].column = source;
 	}
 	copy->timestamp = corresponding_column_in_copy(copy, mapping->timestamp);
 	copy->as_of = corresponding_column_in_copy(copy, mapping->as_of);

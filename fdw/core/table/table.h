@@ -43,6 +43,7 @@ typedef struct HtableColumn
 	Oid			collation;
 	bool		not_null;
 	bool		generated;		/* The column is a stored generated column. */
+	bool		derived;		/* The column has the option "derived". */
 	rc_bytes	family;			/* Column family of a cell or map, in UTF-8 as HBase has it. */
 	rc_bytes	qualifier;		/* Qualifier of a cell; for a map the qualifier prefix, which may be empty. */
 	int			element;		/* Number within a packed cell, or 0. */
@@ -97,6 +98,8 @@ typedef struct HtableKeyPart
 	bool		cuts;			/* A key may end here, since all later parts may be empty. */
 	/* In a Phoenix index key: the fixed-width column that this DECIMAL or VARCHAR part stands for, or NULL. */
 	HtableColumn *narrow;
+	List	   *cell_inputs;	/* Numbers of the columns outside the key from which the part is generated. */
+	bool		is_derived;		/* The option "derived" applies, so that these columns are sources. */
 } HtableKeyPart;
 
 typedef struct HtableMapping
@@ -111,6 +114,7 @@ typedef struct HtableMapping
 	int			nmembers;		/* Number of map members that predicates test, appended to `columns`. */
 	HtableKeyPart *keys;		/* The ':key' columns, in the order of the row key. */
 	int			nkeys;
+	int			nsources;		/* Number of the sources of derived parts, which follow in `keys`. */
 	rc_bytes	key_prefix;		/* Bytes with which every row key of the table begins; may be empty. */
 	HtableColumn *timestamp;	/* Columns for :timestamp, :as_of and :ttl; each is NULL if not declared. */
 	HtableColumn *as_of;
@@ -285,6 +289,27 @@ htable_column_shows_cell(const HtableColumn *column, rc_bytes family, rc_bytes q
 		(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, qualifier) :
 		 rc_bytes_equal(column->qualifier, qualifier));
 }
+
+/* ---- derived_parts.c: parts of the row key that are generated from cells ---- */
+
+/* Sets cell_inputs and is_derived of the key parts, and adds their sources. */
+extern void htable_complete_derived_parts(HtableMapping *mapping, Relation rel);
+
+/* Returns the number of entries in mapping->keys. */
+static inline int
+htable_parts_and_sources(const HtableMapping *mapping)
+{
+	return mapping->nkeys + mapping->nsources;
+}
+
+/* Returns the source that stands for a cell column, or NULL if no part is derived from that. */
+extern const HtableKeyPart *htable_source_of_column(const HtableMapping *mapping, AttrNumber attnum);
+
+/* Returns a sentence that says why the option "derived" cannot apply to the column, or NULL. */
+extern const char *htable_derivation_obstacle(const HtableMapping *mapping, const HtableColumn *column);
+
+/* Is a value that equals the column's the very one that was inserted, under a deterministic collation? */
+extern bool htable_column_keeps_exact_values(const HtableColumn *column);
 
 /* ---- packed_cell.c: cells that hold several columns ---- */
 

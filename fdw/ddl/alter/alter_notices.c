@@ -100,6 +100,22 @@ notice_key_column_pitfalls(const HtableMapping *mapping, HtableColumn *column)
 						 quote_identifier(column->name), format_type_with_typemod(column->typid, column->typmod))));
 }
 
+/* A dump sets the options column by column, so an option that cannot apply does not make the declaration invalid. */
+static void
+warn_of_ignored_derivation(const HtableMapping *mapping, const HtableColumn *column)
+{
+	const char *obstacle = htable_derivation_obstacle(mapping, column);
+
+	if (obstacle != NULL)
+		ereport(WARNING,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("option \"derived\" cannot apply to column \"%s\" of foreign table \"%s\"",
+						column->name, mapping->relname),
+				 errdetail_internal("%s", obstacle),
+				 errhint("Generate the key column from cells of type text, varchar, bytea, uuid, boolean, an integer, "
+						 "a date or a time. Otherwise drop the option, and search by the key column.")));
+}
+
 /* ---- the notation of hbase.columns.mapping ---- */
 
 static void
@@ -132,8 +148,12 @@ give_notices_for_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
 		return;
 	for (int i = 0; i < mapping->natts; i++)
 	{
-		if (bms_is_member(i + 1, attnos) && mapping->columns[i] != NULL && mapping->columns[i]->codec != NULL)
+		if (!bms_is_member(i + 1, attnos) || mapping->columns[i] == NULL)
+			continue;
+		if (mapping->columns[i]->codec != NULL)
 			htable_codec_notice_unions(mapping->columns[i]->codec);
+		if (mapping->columns[i]->derived)
+			warn_of_ignored_derivation(mapping, mapping->columns[i]);
 	}
 	for (int i = 0; i < mapping->nkeys; i++)
 	{

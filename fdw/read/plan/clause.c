@@ -389,3 +389,24 @@ htable_clause_classify(HtableClauseContext *cx, RestrictInfo *rinfo)
 		clause.reason = columns_name;
 	return clause;
 }
+
+HtableClause
+htable_clause_classify_for_sources(HtableClauseContext *cx, RestrictInfo *rinfo)
+{
+	int			nexprs = list_length(cx->exprs);
+	HtableClause clause;
+	bool		is_on_key;
+
+	cx->derives = true;
+	clause = htable_clause_classify(cx, rinfo);
+	cx->derives = false;
+	is_on_key = clause.state != HTABLE_CLAUSE_LOCAL && clause.target == HTABLE_TARGET_KEY;
+	if (!is_on_key || bms_next_member(htable_pushdown_parts(list_make1(clause.cond)), cx->mapping->nkeys - 1) < 0)
+	{
+		cx->exprs = list_truncate(cx->exprs, nexprs);
+		return htable_clause_local(htable_clause_not_ours);
+	}
+	clause.state = HTABLE_CLAUSE_SUPERSET;
+	clause.derives = true;
+	return clause;
+}

@@ -41,6 +41,9 @@ typedef struct HtableComparison
 /* Classifies one clause in isolation.  A condition on a key part is treated as if all earlier parts were fixed. */
 extern HtableClause htable_clause_classify(HtableClauseContext *cx, RestrictInfo *rinfo);
 
+/* Classifies a clause as a condition on the row key in which sources occur.  The result is a superset, or local. */
+extern HtableClause htable_clause_classify_for_sources(HtableClauseContext *cx, RestrictInfo *rinfo);
+
 /* Builds a condition: the list `rest` with `tag` prepended. */
 static inline List *
 htable_clause_cond(HtableCondTag tag, List *rest)

@@ -372,12 +372,23 @@ compare_types(HtableComparison *c, HtableOperand operand, Oid opno, Oid collatio
 		c->refusal = htable_operand_collation_refusal(operand.type, collation, c->compare, by_bytes);
 }
 
+static bool
+is_exact_equality(const HtableComparison *c)
+{
+	return c->ordered && c->compare == HTABLE_EQ && !c->about && !c->wider;
+}
+
 const char *
 htable_comparison_complete(HtableClauseContext *cx, HtableOperand operand, Oid opno, Oid collation, HtableComparison *c)
 {
+	const HtableKeyPart *source = NULL;
 	bool		by_bytes;
 	const char *refusal;
 
+	if (cx->derives && operand.column != NULL)
+		source = htable_source_of_column(cx->mapping, operand.column->attnum);
+	if (source != NULL)
+		operand.column = source->column;
 	c->column = operand.column;
 	if (operand.column == NULL)
 		return htable_clause_not_ours;
@@ -395,6 +406,8 @@ htable_comparison_complete(HtableClauseContext *cx, HtableOperand operand, Oid o
 	}
 	if (c->ordered || c->differs)
 		compare_types(c, operand, opno, collation, by_bytes);
+	if (source != NULL && !is_exact_equality(c))
+		return "only an equality gives a derived key part";
 	return NULL;
 }
 

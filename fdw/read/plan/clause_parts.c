@@ -14,6 +14,8 @@
  * A part is also fixed if it is computed from parts that are.  What is left
  * to PostgreSQL then gets a second chance, as a superset: with a skip scan,
  * as the source of a computed part, or else as a filter on the row key.
+ *
+ * The cells from which a part is derived count as further parts behind the last (derived_parts.c).
  */
 #include "clause_common.h"
 #include "fdw/read/source/index.h"
@@ -245,14 +247,31 @@ compute_shape(HtableClauseContext *cx, const List *cond, PartShape *parts)
 	parts[part] = shape;
 }
 
+/* The conditions on cells decide if the chain reaches a part that is derived from them.  They are never exact. */
+static void
+let_cells_decide(const HtableClauseContext *cx, KeyShape *shape)
+{
+	foreach_ptr(List, cond, cx->computed)
+	{
+		if (shape->decides[htable_computed_part(cond)] == DECIDES_NEVER || !sources_are_fixed(cond, shape->parts))
+			continue;
+		foreach_int(source, htable_computed_sources(cond))
+		{
+			if (source >= cx->mapping->nkeys)
+				shape->decides[source] = DECIDES_PERHAPS;
+		}
+	}
+}
+
 /* As chain() in pushdown_key.c will go, by the number of ranges that there may be. */
 static KeyShape
 chain_shapes(HtableClauseContext *cx, const PartShape *given)
 {
 	const HtableMapping *mapping = cx->mapping;
-	Size		size = sizeof(PartShape) * mapping->nkeys;
+	int			nparts = htable_parts_and_sources(mapping);
+	Size		size = sizeof(PartShape) * nparts;
 	PartShape  *parts = memcpy(palloc(size), given, size);
-	KeyShape	shape = {palloc0(sizeof(Decides) * Max(mapping->nkeys, 1)), parts, 0, 1};
+	KeyShape	shape = {palloc0(sizeof(Decides) * Max(nparts, 1)), parts, 0, 1};
 	double		heads = 1;
 	bool		surely = true;
 	ListCell   *lc;
@@ -276,6 +295,7 @@ chain_shapes(HtableClauseContext *cx, const PartShape *given)
 		shape.estimate *= parts[i].is_counted ? 1 : Max(parts[i].estimate, 1);
 		shape.fixed++;
 	}
+	let_cells_decide(cx, &shape);
 	return shape;
 }
 
@@ -290,8 +310,8 @@ in_both_arms(Decides a, Decides b)
 static KeyShape
 shape_of_or(HtableClauseContext *cx, const PartShape *around, List *cond, Decides *decide)
 {
-	int			nkeys = cx->mapping->nkeys;
-	KeyShape	shape = {NULL, NULL, nkeys, 0};
+	int			nparts = htable_parts_and_sources(cx->mapping);
+	KeyShape	shape = {NULL, NULL, cx->mapping->nkeys, 0};
 
 	*decide = DECIDES_SURELY;
 	for (int i = 1; i < list_length(cond); i++)
@@ -300,7 +320,7 @@ shape_of_or(HtableClauseContext *cx, const PartShape *around, List *cond, Decide
 		KeyShape	arm = shape_of_all(cx, around, list_make1(list_nth(cond, i)), &arm_decides);
 
 		*decide = Min(*decide, arm_decides);
-		for (int part = 0; part < nkeys && shape.decides != NULL; part++)
+		for (int part = 0; part < nparts && shape.decides != NULL; part++)
 			arm.decides[part] = in_both_arms(arm.decides[part], shape.decides[part]);
 		shape.decides = arm.decides;
 		shape.fixed = Min(shape.fixed, arm.fixed);
@@ -343,8 +363,8 @@ sort_out(HtableClauseContext *cx, List *conds, PartShape *parts, List **alone, L
 static KeyShape
 shape_of_all(HtableClauseContext *cx, const PartShape *around, List *conds, Decides *decide)
 {
-	int			nkeys = cx->mapping->nkeys;
-	PartShape  *parts = palloc(sizeof(PartShape) * Max(nkeys, 1));
+	int			nparts = htable_parts_and_sources(cx->mapping);
+	PartShape  *parts = palloc(sizeof(PartShape) * Max(nparts, 1));
 	List	   *alone = NIL;
 	List	   *several = NIL;
 	Decides		least = DECIDES_SURELY;
@@ -353,7 +373,7 @@ shape_of_all(HtableClauseContext *cx, const PartShape *around, List *conds, Deci
 	ListCell   *lc;
 
 	check_stack_depth();
-	memcpy(parts, around, sizeof(PartShape) * nkeys);
+	memcpy(parts, around, sizeof(PartShape) * nparts);
 	sort_out(cx, conds, parts, &alone, &several);
 	shape = chain_shapes(cx, parts);
 	foreach(lc, several)
@@ -363,7 +383,7 @@ shape_of_all(HtableClauseContext *cx, const PartShape *around, List *conds, Deci
 
 		least = Min(least, one);
 		most = Max(most, one);
-		for (int part = 0; part < nkeys; part++)
+		for (int part = 0; part < nparts; part++)
 			shape.decides[part] = Max(shape.decides[part], other.decides[part]);
 		if (other.fixed > shape.fixed ||
 			(other.fixed == shape.fixed && other.estimate < shape.estimate))
@@ -422,7 +442,7 @@ static PartShape *
 begin_shapes(HtableClauseContext *cx, List *conds)
 {
 	const HtableRelInfo *info = cx->rel->fdw_private;
-	PartShape  *parts = palloc0(sizeof(PartShape) * Max(cx->mapping->nkeys, 1));
+	PartShape  *parts = palloc0(sizeof(PartShape) * Max(htable_parts_and_sources(cx->mapping), 1));
 	Bitmapset  *named = info->computable != NIL ? htable_pushdown_parts(conds) : NULL;
 	List	   *ignored[2] = {NIL, NIL};
 	ListCell   *cond;
@@ -447,7 +467,7 @@ static bool
 settle(HtableClauseContext *cx, HtableClauses *result, int n)
 {
 	int			nkeys = cx->mapping->nkeys;
-	PartShape  *none = palloc0(sizeof(PartShape) * Max(nkeys, 1));
+	PartShape  *none = palloc0(sizeof(PartShape) * Max(htable_parts_and_sources(cx->mapping), 1));
 	List	   *conds = key_conds(result->clauses, n);
 	PartShape  *parts;
 	bool		left_out = false;
@@ -642,28 +662,51 @@ choose_skip(HtableClauseContext *cx, HtableClauses *result, const HtableClause *
 /* ---- all clauses ---- */
 
 static HtableClause
-classify_one(HtableClauseContext *cx, RestrictInfo *rinfo)
+classify_one(HtableClauseContext *cx, RestrictInfo *rinfo, bool derives)
 {
 	int			first = list_length(cx->exprs);
-	HtableClause clause = htable_clause_classify(cx, rinfo);
+	HtableClause clause = derives ? htable_clause_classify_for_sources(cx, rinfo) : htable_clause_classify(cx, rinfo);
 
 	clause.first_expr = first;
 	clause.nexprs = list_length(cx->exprs) - first;
 	return clause;
 }
 
+/* Returns each clause as it is by itself.  Appends the second entries of clauses on sources, also to *rinfos. */
+static HtableClause *
+classify_each(HtableClauseContext *cx, List **rinfos)
+{
+	const HtableRelInfo *info = cx->rel->fdw_private;
+	bool		may_derive = cx->mapping->nsources > 0 && info->computable != NIL;
+	int			n = list_length(*rinfos);
+	HtableClause *clauses = palloc(sizeof(HtableClause) * Max(may_derive ? 2 * n : n, 1));
+
+	for (int i = 0; i < n; i++)
+		clauses[i] = classify_one(cx, list_nth(*rinfos, i), false);
+	for (int i = 0; i < n && may_derive; i++)
+	{
+		HtableClause second = classify_one(cx, list_nth(*rinfos, i), true);
+
+		if (second.state == HTABLE_CLAUSE_LOCAL)
+			continue;
+		clauses[list_length(*rinfos)] = second;
+		*rinfos = lappend(*rinfos, list_nth(*rinfos, i));
+	}
+	return clauses;
+}
+
 static void
 classify_all(HtableClauseContext *cx, HtableClauses *result, bool may_skip)
 {
+	HtableClause *alone = classify_each(cx, &result->rinfos);
 	int			n = list_length(result->rinfos);
-	HtableClause *alone = palloc(sizeof(HtableClause) * Max(n, 1));
 	const HtableRelInfo *info = cx->rel->fdw_private;
 	bool		may_filter = htable_enable_key_filter && cx->mapping == info->mapping;
 
 	result->clauses = palloc(sizeof(HtableClause) * Max(n, 1));
 	result->single = palloc0(sizeof(bool) * Max(cx->mapping->nkeys, 1));
 	for (int i = 0; i < n; i++)
-		result->clauses[i] = alone[i] = classify_one(cx, list_nth(result->rinfos, i));
+		result->clauses[i] = alone[i];
 	if (!settle(cx, result, n))
 		return;
 	/* others may have decided by what was left out */
@@ -685,11 +728,13 @@ classify_all(HtableClauseContext *cx, HtableClauses *result, bool may_skip)
 			(settled.skips && result->skip->levels != NIL && !info->analyzed);
 
 		if (settled.state != HTABLE_CLAUSE_LOCAL)
-			result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i));
+			result->clauses[i] = classify_one(cx, list_nth(result->rinfos, i), alone[i].derives);
 		result->clauses[i].state = settled.state;
 		result->clauses[i].skips = settled.skips;
 		if (settled.skips)
 			result->clauses[i].reason = result->skip->levels != NIL ? "skip scan" : "computed key part";
+		if (alone[i].derives)
+			continue;
 		if (!may_filter || !is_unserved || !cx->mapping->options->can->filters || !is_on_key(&alone[i]) ||
 			intVal(linitial(alone[i].cond)) != HTABLE_COND_PART ||
 			htable_regex_before_key_part(cx->mapping, intVal(lsecond(alone[i].cond))) == NULL)

@@ -392,7 +392,7 @@ add_outers_of_key(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mappi
 {
 	ListCell   *lc;
 
-	for (int i = 0; rel->has_eclass_joins && i < mapping->nkeys; i++)
+	for (int i = 0; rel->has_eclass_joins && i < htable_parts_and_sources(mapping); i++)
 	{
 		List	   *clauses = generate_implied_equalities_for_column(root, rel, member_is_part,
 																	 mapping->keys[i].column,
@@ -423,7 +423,7 @@ add_parameterised_paths(PlannerInfo *root, RelOptInfo *rel)
 	outers = add_outers_of_key(root, rel, mapping, outers);
 	foreach(lc, info->indexes)
 		outers = add_outers_of_key(root, rel, ((HtableIndex *) lfirst(lc))->entries, outers);
-	if (mapping->nkeys > 1 || info->indexes != NIL)
+	if (htable_parts_and_sources(mapping) > 1 || info->indexes != NIL)
 	{
 		foreach(lc, outers)
 			all = bms_union(all, lfirst(lc));
@@ -621,6 +621,15 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 										  makeString(clause.state == HTABLE_CLAUSE_SUPERSET
 													 ? psprintf("%s, superset, checked again", clause.reason)
 													 : psprintf(HTABLE_REASON_LOCAL "%s", clause.reason)));
+	}
+	for (int i = 0; i < list_length(result->rinfos); i++)
+	{
+		const HtableClause *clause = &result->clauses[i];
+
+		if (clause->derives && clause->skips)
+			skipping = lappend(skipping, clause->cond);
+		else if (clause->derives)
+			division->conds[HTABLE_TARGET_KEY] = lappend(division->conds[HTABLE_TARGET_KEY], clause->cond);
 	}
 	if (!division->points && (division->conds[HTABLE_TARGET_TIME] || division->conds[HTABLE_TARGET_TIME_END]))
 		division->search = htable_cost_search_by_time(cx->root, cx->rel, result);

@@ -76,6 +76,9 @@ known_ranges(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified
 
 		if (clause->state == HTABLE_CLAUSE_LOCAL || clause->target != HTABLE_TARGET_KEY || clause->skips)
 			continue;
+		/* Other values of a cell may give the same derived part, so the ranges do not tell which rows match. */
+		if (clause->derives)
+			return NULL;
 		if (!htable_estimate_operands(root, classified->exprs, clause->first_expr, clause->nexprs, &values))
 			has_unknown = true;
 		else

@@ -98,8 +98,11 @@ add_generated_key_part_check(HtableAudit *audit, const HtableColumn *column, Var
 {
 	Oid			equals = lookup_type_cache(column->typid, TYPECACHE_EQ_OPR)->eq_opr;
 	char	   *subject = psprintf("the generation expression of key column \"%s\"", column->name);
+	const char *hint = "Correct the expression, or remove it with ALTER COLUMN ... DROP EXPRESSION.";
 	Expr	   *differs;
 
+	if (column->derived)
+		hint = "Searches miss these rows. Correct them or the expression, or drop the column's option \"derived\".";
 	if (!OidIsValid(equals))
 		return;
 	differs = make_opclause(equals, BOOLOID, false, (Expr *) var,
@@ -107,8 +110,7 @@ add_generated_key_part_check(HtableAudit *audit, const HtableColumn *column, Var
 	NodeSetTag(differs, T_DistinctExpr);
 	attach_column_to_assumption(add_constraint_to_audit(audit, htable_constraint_make(audit->rel,
 																					  make_notclause(differs), subject),
-														"Correct the expression, or remove it with ALTER COLUMN ... "
-														"DROP EXPRESSION."), column);
+														hint), column);
 }
 
 static void
