@@ -101,9 +101,10 @@ sub values_of
 	my $options = $column->{options} // {};
 	my @values = @{ $column->{values} // $types{ $column->{type} }{values} };
 	@values = grep { !/^-/ } @values if $options->{unsigned} || ($options->{format} // '') eq '0000';
+	my $is_decimal_epoch = ($options->{encoding} // '') eq 'text' && ($options->{format} // '') =~ /^epoch/;
 	# A Unix time in a row key has the number of digits that it has today, and a reversed one is not negative.
 	@values = grep { !/^'19/ } @values
-		if ($column->{is_key} || $options->{order}) && $options->{encoding} eq 'text' && ($options->{format} // '') =~ /^epoch/;
+		if ($column->{is_key} || $options->{order}) && $is_decimal_epoch;
 	# An empty row key is refused, and Phoenix stores an empty string as NULL.
 	@values = grep { $_ ne "''" } @values if $column->{is_whole_key} || ($options->{encoding} // '') eq 'phoenix';
 	return map { "($_)::" . _sql_type($column) } @values;

@@ -44,7 +44,7 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 # The HBase tables that a page expects, with the family "d", and those that it creates.
 my %EXPECTS = (README => [qw(device reading)], commits => ['counter'], encodings => ['sale_event'],
 	history => ['event_log'], indexes => ['by_customer'], import => [qw(shop trip)], pushdown => ['sale'],
-	tables => [qw(visitor reading point trace click)], transactions => ['stock'], writes => ['person']);
+	tables => [qw(visitor post reading point trace click)], transactions => ['stock'], writes => ['person']);
 my %CREATES = (install => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
 	'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'],

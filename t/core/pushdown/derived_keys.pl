@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../../lib";
 
 use Digest::MD5 qw(md5_hex);
-use HTableTest;
+use HTableTest qw(messages_of);
 use HTableUtils qw(outcome plan_of plan_values state_of);
 use List::Util qw(sum);
 use Test::More;
@@ -17,17 +17,12 @@ my $db = $t->connect;
 my $table = $t->table('all');
 $db->do(qq{SELECT htable_create_table('hbase', '$table', '["f"]')});
 
-my @messages;
-local $SIG{__WARN__} = sub { push @messages, @_ };
-
 # Declares a table with the key prefix of its name, and returns the server's messages.
 sub declare
 {
 	my ($name, $columns, $options) = @_;
-	@messages = ();
-	$db->do("CREATE FOREIGN TABLE $name ($columns) SERVER hbase"
+	return messages_of($db, "CREATE FOREIGN TABLE $name ($columns) SERVER hbase"
 		. " OPTIONS (table_name '$table', family 'f', key_prefix '$name#'" . ($options // q{}) . ')');
-	return join q{}, @messages;
 }
 
 sub examined { my ($sql) = @_; return sum(plan_values(plan_of($db, $sql), 'HBase Rows Examined')) }
@@ -83,10 +78,9 @@ $db->do('RESET htable_fdw.enable_computed_key');
 declare('bill', qq{reversed bigint OPTIONS ($derived, encoding 'binary') GENERATED ALWAYS}
 	. " AS (reverse(customer)::bigint) STORED, $id, customer text");
 $db->do('INSERT INTO bill (id, customer) SELECT n, 100000 + n % 100 FROM generate_series(1, 300) AS n');
-@messages = ();
 is_found(q{SELECT count(*) FROM bill WHERE customer IN ('n/a', '100007')}, 3, 3,
 	'a value that the expression rejects finds no row');
-is("@messages", q{}, '... and gives no warning');
+is(messages_of($db, q{SELECT FROM bill WHERE customer = 'n/a'}), q{}, '... and gives no warning');
 
 declare('event', qq{hash text OPTIONS ($derived, length '32') GENERATED ALWAYS AS (md5(kind || entity::text)) STORED,}
 	. " $id, kind text, entity bigint");
@@ -140,7 +134,7 @@ is(state_of($db, q{DELETE FROM address WHERE mail = 'new'}), '23503', '... its f
 my %obstacles = (
 	'v numeric(8, 2)' => qr/Equal values of column "v" of type numeric/,
 	'v char(5)' => qr/Equal values of column "v" of type character/,
-	q{v varchar(5) OPTIONS (encoding 'phoenix', phoenix_type 'CHAR', length '5')} => qr/Equal values of column "v"/,
+	q{v bytea OPTIONS (encoding 'phoenix', phoenix_type 'BINARY', length '5')} => qr/Equal values of column "v"/,
 	q{v jsonb OPTIONS (column 'f:')} => qr/"v" is not a single cell/);
 my $tables = 0;
 foreach my $input (sort keys %obstacles)
@@ -152,7 +146,7 @@ foreach my $input (sort keys %obstacles)
 }
 like(declare('plain', "k text OPTIONS ($derived)"), qr/is not a stored generated column/,
 	'the option is rejected for a plain key column');
-like(declare('versions', "k text OPTIONS ($derived) GENERATED ALWAYS AS (md5(v)) STORED, v text", q{, shape 'versions'}),
-	qr/Only in shape "row"/, '... and for a table of versions');
+like(declare('versions', "k text OPTIONS ($derived) GENERATED ALWAYS AS (md5(v)) STORED, v text",
+	q{, shape 'versions'}), qr/Only in shape "row"/, '... and for a table of versions');
 
 done_testing();

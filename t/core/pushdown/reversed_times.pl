@@ -27,8 +27,8 @@ my $reversed = q{format 'epoch_milliseconds', "order" 'desc'};
 my $digits = '9223372036854775807 - (1767225600000 + n * 60000::bigint)';
 my $hour = q{at >= '2026-01-01 01:00' AND at < '2026-01-01 02:00'};
 
-declare('stored', q{k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'), v text OPTIONS (column ':value')},
-	q{shape 'cells'});
+declare('stored', q{k text OPTIONS (column ':key'), q text OPTIONS (column ':qualifier'),}
+	. q{ v text OPTIONS (column ':value')}, q{shape 'cells'});
 $db->do("INSERT INTO stored SELECT 'call#' || n % 2 || '_' || $digits, 'n', n FROM generate_series(1, 500) AS n");
 $db->do("INSERT INTO stored SELECT 'box#a', $digits, n FROM generate_series(1, 500) AS n");
 
@@ -42,13 +42,14 @@ like(plan_of($db, $newest), qr/Direction: forward.*Rows Examined: 1\n|Rows Exami
 	'... and the newest row is read alone');
 is(outcome($db, q{SELECT n FROM call WHERE phone = '1' ORDER BY at LIMIT 1}), 1, 'the oldest row comes first too');
 is(outcome($db, "SELECT min(n), max(n) FROM call WHERE phone = '0' AND $hour"), '60,118', 'a range finds its rows');
-like(plan_of($db, "SELECT n FROM call WHERE phone = '0' AND $hour"), qr/Rows Examined: 30\n/, '... and reads no others');
+like(plan_of($db, "SELECT n FROM call WHERE phone = '0' AND $hour"), qr/Rows Examined: 30\n/,
+	'... and reads no others');
 is(outcome($db, q{SELECT count(*) FROM call WHERE phone = '0' AND at BETWEEN '-infinity' AND 'infinity'}), 250,
 	'bounds beyond all times find all rows');
 
 $db->do(q{INSERT INTO call VALUES ('2', '2026-01-01', 1), ('2', 'epoch', 2)});
-is(outcome($db, q{SELECT k FROM stored WHERE k LIKE 'call#2%'}), 'call#2_9223370269629175807; call#2_9223372036854775807',
-	'INSERT writes the digits that Java does');
+is(outcome($db, q{SELECT k FROM stored WHERE k LIKE 'call#2%'}),
+	'call#2_9223370269629175807; call#2_9223372036854775807', 'INSERT writes the digits that Java does');
 is(state_of($db, q{INSERT INTO call VALUES ('2', '1969-12-31', 1)}), '22008', 'a time before 1970 is refused');
 
 foreach my $bad (qw(9999999999999999999 9223372036854775808 922337026962917580x 0000000000000000001))
