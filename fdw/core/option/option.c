@@ -594,7 +594,8 @@ static const HtableOption rows[] = {
 	{AttributeRelationId, "unsigned", HTABLE_OPTION_BOOLEAN, NULL, IN_COLUMN(is_unsigned),
 	"With encoding binary, declares an unsigned big-endian integer of length bytes, from 1 to 7."},
 	{AttributeRelationId, "derived", HTABLE_OPTION_BOOLEAN, NULL, IN_COLUMN(derived),
-	"Vouches that no program changes the cells from which this key part is generated, so that a search by them computes it."},
+	"Vouches that no program changes the cells from which this key part is generated, "
+	"so that a search by them computes it."},
 	{AttributeRelationId, "length_prefix", HTABLE_OPTION_CHOICE, NULL, IN_COLUMN(length_prefix),
 		"How the length in front of this row key part is written: in 1, 2 or 4 big-endian bytes, as a varint of Protocol Buffers without or with zigzag, or as Hadoop's VInt.",
 	.choices = length_prefix_choices},
