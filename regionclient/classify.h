@@ -55,6 +55,23 @@ typedef struct rc_value_class
  */
 extern rc_value_class rc_classify(rc_bytes *values, size_t n, rc_bytes name);
 
+/* Long.MAX_VALUE has so many digits, and so has that number minus a time. */
+#define RC_LONG_MAX_DIGITS	19
+
+/* How programs store a Java long in a row key.  Times are epoch milliseconds of the years 2000 to 2099. */
+typedef enum rc_long_layout
+{
+	RC_LONG_OTHER,
+	RC_LONG_TIME,				/* Bytes.toBytes(time) */
+	RC_LONG_NEGATED_TIME,		/* Bytes.toBytes(-time) */
+	RC_LONG_REVERSED_TIME,		/* Bytes.toBytes(Long.MAX_VALUE - time) */
+	RC_LONG_REVERSED_TIME_AS_TEXT,	/* Long.toString(Long.MAX_VALUE - time) */
+	RC_LONG_REVERSED_NUMBER		/* Bytes.toBytes(Long.MAX_VALUE - n), where n is from 0, and less than any time */
+} rc_long_layout;
+
+/* Returns the only layout that can explain the value. */
+extern rc_long_layout rc_classify_long(rc_bytes value);
+
 /* Returns the name of the type in SQL. */
 extern const char *rc_class_sql_type(const rc_value_class *found);
 

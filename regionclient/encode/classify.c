@@ -6,6 +6,7 @@
  * Only distinct values count as evidence.  Nothing is allocated, so a host may call this while it reports an error.
  */
 #include "classifier.h"
+#include "regionclient/encode.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -202,6 +203,48 @@ rc_classify(rc_bytes *values, size_t n, rc_bytes name)
 	if (found.type != RC_VALUE_UNKNOWN)
 		found.null = null;
 	return found;
+}
+
+static bool
+is_epoch_ms(uint64_t number)
+{
+	return number >= EPOCH_MS_OF_2000 && number < EPOCH_MS_OF_2100;
+}
+
+static bool
+is_reversed_time_as_text(rc_bytes value)
+{
+	uint64_t	number = 0;
+
+	if (value.len != RC_LONG_MAX_DIGITS)
+		return false;
+	for (size_t i = 0; i < value.len; i++)
+	{
+		if (value.data[i] < '0' || value.data[i] > '9')
+			return false;
+		number = number * 10 + (uint64_t) (value.data[i] - '0');
+	}
+	return is_epoch_ms(INT64_MAX - number);
+}
+
+rc_long_layout
+rc_classify_long(rc_bytes value)
+{
+	int64_t		stored;
+	uint64_t	number;
+
+	if (!rc_binary_get_int64(value, &stored))
+		return is_reversed_time_as_text(value) ? RC_LONG_REVERSED_TIME_AS_TEXT : RC_LONG_OTHER;
+
+	/* Unsigned arithmetic wraps around as Java's does. */
+	number = (uint64_t) stored;
+	if (is_epoch_ms(number))
+		return RC_LONG_TIME;
+	if (is_epoch_ms(0 - number))
+		return RC_LONG_NEGATED_TIME;
+	if (is_epoch_ms(INT64_MAX - number))
+		return RC_LONG_REVERSED_TIME;
+	return INT64_MAX - number < EPOCH_MS_OF_2000 ? RC_LONG_REVERSED_NUMBER : RC_LONG_OTHER;
 }
 
 const char *

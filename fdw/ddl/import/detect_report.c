@@ -17,12 +17,6 @@
 #define MAX_COLUMNS_IN_NOTICE	20
 #define MAX_ALTERATIONS_BYTES	500
 
-/* Maximum number of parts proposed for a row key; a key with more delimiters is probably a path or a sentence. */
-#define MAX_PROPOSED_KEY_PARTS	8
-
-/* Candidate delimiters of a composite row key, in the order tried.  Those that also occur inside values come last. */
-static const uint8 delimiters[] = {0x00, 0x01, 0x02, 0x1F, '#', '|', '^', '~', ';', ',', '\t', '_', ':', '/', '-'};
-
 typedef struct TypeDetectionReport
 {
 	Oid			relid;
@@ -31,66 +25,6 @@ typedef struct TypeDetectionReport
 	StringInfoData alterations;	/* Subcommands that give columns the types that fit, but were not chosen. */
 	bool		omits_alterations;
 } TypeDetectionReport;
-
-/* Splits the sampled keys.  Returns the number of parts if all keys have that many and all are text; else 0. */
-static int
-split_sampled_keys_at_delimiter(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
-{
-	int			n = 0;
-
-	for (const rc_bytes *key = keys->seen; key < keys->seen + keys->values; key++)
-	{
-		n = 0;
-		for (size_t start = 0, at = 0; at <= key->len; at++)
-		{
-			if (at < key->len && key->data[at] != delimiter)
-				continue;
-			if (n == MAX_PROPOSED_KEY_PARTS || at == start)
-				return 0;
-			htable_evidence_add(&parts[n++], (rc_bytes) {key->data + start, at - start});
-			start = at + 1;
-		}
-		if (n == 1 || parts[n - 1].values != parts[0].values || (n < MAX_PROPOSED_KEY_PARTS && parts[n].values > 0))
-			return 0;
-	}
-	for (int i = 0; i < n; i++)
-	{
-		htable_evidence_classify_key(&parts[i], true);
-		if (!parts[i].text)
-			return 0;
-	}
-	return n;
-}
-
-/* Returns SQL column definitions for the parts of a delimited row key, or NULL if no delimiter fits. */
-static char *
-propose_composite_key_columns(const HtableEvidence *keys, const char *collate)
-{
-	bool		is_one_value = keys->class.type != RC_VALUE_UNKNOWN || keys->declined.type != RC_VALUE_UNKNOWN;
-
-	for (int d = 0; d < lengthof(delimiters) && !is_one_value; d++)
-	{
-		HtableEvidence parts[MAX_PROPOSED_KEY_PARTS] = {{0}};
-		int			n = split_sampled_keys_at_delimiter(keys, delimiters[d], parts);
-		char	   *terminator = quote_literal_cstr(htable_declare_bytes((rc_bytes) {&delimiters[d], 1}));
-		StringInfoData sql;
-
-		if (n == 0)
-			continue;
-		initStringInfo(&sql);
-		for (int i = 0; i < n; i++)
-		{
-			HtableGuess guess = htable_guess(&parts[i], HTABLE_TYPES_DETECT);
-
-			if (i < n - 1)
-				guess.options = psprintf("%s, terminator %s", guess.options, terminator);
-			appendStringInfo(&sql, "%s\n%s", i > 0 ? "," : "",
-							 htable_declare_key_part(psprintf("key%d", i + 1), guess, collate));
-		}
-		return sql.data;
-	}
-	return NULL;
-}
 
 static bool
 all_values_are_json(const HtableEvidence *evidence)
@@ -154,7 +88,6 @@ void
 htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 {
 	const HtableEvidence *keys = &declaration->sample->key;
-	char	   *parts = propose_composite_key_columns(keys, declaration->collate);
 	TypeDetectionReport report = {relid};
 	ListCell   *lc;
 
@@ -182,10 +115,8 @@ htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 		ereport(NOTICE,
 				(errmsg("detected the types of foreign table \"%s\" from %s", get_rel_name(relid),
 						declaration->sample->is_complete ? "all rows" : "a sample"),
-				 errdetail_internal("%s", report.lines.data),
-				 parts != NULL ?
-				 errhint("The row key seems to have parts. To query them, declare these columns in its place:%s",
-						 parts) : 0));
+				 errdetail_internal("%s", report.lines.data)));
+	htable_report_key_parts(declaration, relid);
 	if (report.alterations.len > 0)
 		ereport(NOTICE,
 				(errmsg("some columns of foreign table \"%s\" could have more specific types", get_rel_name(relid)),

@@ -100,8 +100,9 @@ family_of(HtableSample *sample, rc_bytes name)
 	return family;
 }
 
+/* Keeps `row_key` without copying its bytes. */
 static void
-add_cell(Sampler *sampler, const HtableSampledFamily *family, const rc_cell *cell)
+add_cell(Sampler *sampler, const HtableSampledFamily *family, rc_bytes row_key, const rc_cell *cell)
 {
 	bool		known;
 	HtableSampledColumn *column = found_insert(sampler->found, (HtableCellName) {family->name, cell->qualifier}, &known);
@@ -112,14 +113,18 @@ add_cell(Sampler *sampler, const HtableSampledFamily *family, const rc_cell *cel
 		column->name.qualifier = htable_bytes_copy(cell->qualifier);
 		column->is_data = false;
 		memset(&column->evidence, 0, sizeof(column->evidence));
+		memset(&column->row_keys, 0, sizeof(column->row_keys));
 	}
+	htable_evidence_add(&column->row_keys, row_key);
 	htable_evidence_add(&column->evidence, htable_bytes_copy(cell->value));
 }
 
 static void
 add_row(Sampler *sampler, const rc_row *row)
 {
-	htable_evidence_add(&sampler->sample->key, htable_bytes_copy(row->key));
+	rc_bytes	key = htable_bytes_copy(row->key);
+
+	htable_evidence_add(&sampler->sample->key, key);
 	for (size_t i = 0; i < row->ncells;)
 	{
 		HtableSampledFamily *family = family_of(sampler->sample, row->cells[i].family);
@@ -127,7 +132,7 @@ add_row(Sampler *sampler, const rc_row *row)
 
 		for (; i < row->ncells && rc_bytes_equal(row->cells[i].family, family->name); i++)
 			if (i - first < sampler->read.store_limit)
-				add_cell(sampler, family, &row->cells[i]);
+				add_cell(sampler, family, key, &row->cells[i]);
 		family->rows++;
 		family->is_cut |= i - first >= sampler->read.store_limit;
 	}
@@ -136,9 +141,11 @@ add_row(Sampler *sampler, const rc_row *row)
 static void
 add_older_versions(Sampler *sampler, const rc_row *row)
 {
+	rc_bytes	key = htable_bytes_copy(row->key);
+
 	for (const rc_cell *cell = row->cells + 1; cell < row->cells + row->ncells; cell++)
 		if (rc_bytes_equal(cell->qualifier, cell[-1].qualifier) && rc_bytes_equal(cell->family, cell[-1].family))
-			add_cell(sampler, family_of(sampler->sample, cell->family), cell);
+			add_cell(sampler, family_of(sampler->sample, cell->family), key, cell);
 	sampler->sample->is_complete &= row->ncells < sampler->read.store_limit;
 }
 

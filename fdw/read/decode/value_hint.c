@@ -6,7 +6,47 @@
 #include "regionclient/classify.h"
 
 #include "catalog/pg_type.h"
+#include "datatype/timestamp.h"
 #include "utils/builtins.h"
+
+#define EPOCH_SECONDS_OF_2000	((POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * SECS_PER_DAY)
+
+/* For a timestamp column, names the declaration of a number that is stored in another way.  Returns whether it did. */
+static bool
+add_hint_for_timestamp(const HtableColumn *column, rc_bytes value)
+{
+	const HtableCodec *codec = column->codec;
+	bool		is_binary = codec->encoding == HTABLE_ENCODING_BINARY;
+	bool		is_sorted = column->kind == HTABLE_COLUMN_KEY || column->kind == HTABLE_COLUMN_QUALIFIER;
+	rc_long_layout layout;
+	int32_t		seconds;
+
+	if (codec->typid != TIMESTAMPTZOID && codec->typid != TIMESTAMPOID)
+		return false;
+
+	/* A key part's bytes are followed by those of the later parts. */
+	if (column->kind == HTABLE_COLUMN_KEY)
+		value.len = Min(value.len, is_binary ? sizeof(int64) : RC_LONG_MAX_DIGITS);
+	layout = rc_classify_long(value);
+	if (is_binary && layout == RC_LONG_NEGATED_TIME)
+		errhint("The bytes look like a negated time in milliseconds. Declare the column as bigint without the options "
+				"\"order\" and \"format\", and read it as to_timestamp(-%s / 1000.0).", quote_identifier(column->name));
+	else if (is_binary && layout == RC_LONG_TIME && codec->descending)
+		errhint("The bytes look like a time that is not reversed. Drop the column's option \"order\".");
+	else if (is_binary && layout == RC_LONG_REVERSED_TIME && !codec->descending)
+		errhint("The bytes look like Long.MAX_VALUE minus a time. Give the column the option \"order\" 'desc'.");
+	else if (is_binary && layout == RC_LONG_REVERSED_NUMBER && is_sorted)
+		errhint("The bytes look like Long.MAX_VALUE minus a number. "
+				"Declare the column as bigint with \"order\" 'desc'.");
+	else if (is_binary && !is_sorted && rc_binary_get_int32(value, &seconds) && seconds >= EPOCH_SECONDS_OF_2000)
+		errhint("If the number counts seconds, give the column the options format 'epoch_seconds' and length '4'.");
+	else if (layout == RC_LONG_REVERSED_TIME_AS_TEXT && is_sorted)
+		errhint("The digits look like Long.MAX_VALUE minus a time. Give the column the options encoding 'text', "
+				"format 'epoch_milliseconds' and \"order\" 'desc'.");
+	else
+		return false;
+	return true;
+}
 
 static void
 add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
@@ -19,6 +59,9 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	rc_grouped_number number;
 	rc_value_class found = rc_classify(&scratch, 1, htable_text_bytes(column->name));
 
+	/* A BigDecimal may have any length, but its scale is never printable. */
+	bool		is_text_for_decimal = codec->typid == NUMERICOID && value.len > 0 && found.form == RC_FORM_TEXT;
+
 	if (is_binary && geterrcode() == ERRCODE_DATETIME_VALUE_OUT_OF_RANGE)
 		errhint("If the number counts nanoseconds, give the column the option format 'epoch_nanoseconds'.");
 
@@ -26,7 +69,7 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	 * Hint only for binary and text encodings: nobody chooses the others by mistake, and their errors are more
 	 * specific.
 	 */
-	if (is_binary ? !has_wrong_length && !is_string :
+	if (is_binary ? !has_wrong_length && !is_string && !is_text_for_decimal :
 		codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_HIVE)
 		return;
 	if (column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_QUALIFIER &&
@@ -87,6 +130,8 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 				column->typmod >= 0 ? " and a type without precision" : "");
 	if (column->codec != NULL && column->codec->encoding == HTABLE_ENCODING_PHOENIX)
 		add_hint_for_phoenix_column(column);
+	if (column->codec != NULL && add_hint_for_timestamp(column, decoder->decoded))
+		return;
 	if (column->kind == HTABLE_COLUMN_MAP)
 		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. "
 				"Qualifiers that are not text need shape 'cells'.");

@@ -32,6 +32,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	one = rc_classify(values + 1, n - 1, values[0]);
 	other = rc_classify(reversed, n - 1, values[0]);
 	must(one.type == other.type && one.form == other.form && strcmp(one.format, other.format) == 0);
+	must(rc_classify_long(values[0]) == RC_LONG_OTHER || values[0].len >= sizeof(int64_t));
 	must(rc_class_sql_type(&one) != NULL);
 	must(one.type != RC_VALUE_UNKNOWN || (one.null == NULL && one.format[0] == '\0'));
 	return 0;

@@ -83,10 +83,10 @@ like($notice, qr/^remark text: "secret"/m, 'the notice shows examples');
 is(value("SELECT count(*), count(*) FILTER (WHERE description ~ 'secret|2024|1704') FROM pg_description"
 	. " WHERE objoid = '$typed'::regclass"),
 	@columns + 1 . '|0', 'each column has a comment without values');
-my ($parts) = $notice =~ /in its place:(.*NOT NULL)/s;
-said("CREATE FOREIGN TABLE parts ($parts, quantity int) SERVER hbase OPTIONS (table_name '$typed', family 'cf')");
-is(value(q{SELECT quantity FROM parts WHERE key1 = 'u7' AND key2 = date '2024-01-08'}), 7,
+said("BEGIN; " . ($notice =~ /run: (ALTER FOREIGN TABLE \S+ DROP id.*?;)/s)[0]);
+is(value("SELECT quantity FROM $typed WHERE key1 = 'u7' AND key2 = date '2024-01-08'"), 7,
 	'the proposed key parts work');
+said('ROLLBACK');
 my $logins = $t->table('logins');
 $t->htool("create\t$logins\tcf",
 	map { cell($logins, sprintf('%08x-12ab-4cde-8f01-23456789abcd', $_ * 9973), 'cf:city', "\xC3\x89vora") } 1 .. 60);
@@ -107,6 +107,8 @@ for (
 	[ 'zeros bigint', qr/encoding 'binary'/ ],
 	[ "limits bigint OPTIONS (encoding 'binary')", qr/type integer/ ],
 	[ "quantity bigint OPTIONS (encoding 'binary')", qr/encoding 'text'/ ],
+	[ "ts numeric OPTIONS (encoding 'binary')", qr/encoding 'text'/ ],
+	[ "billion timestamptz OPTIONS (encoding 'binary')", qr/format 'epoch_seconds' and length '4'/ ],
 	[ "flink int OPTIONS (encoding 'binary')", qr/null ''/ ],
 	[ "m jsonb OPTIONS (column 'cf:')", qr/map_encoding/ ])
 {

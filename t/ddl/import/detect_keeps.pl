@@ -53,6 +53,13 @@ sub detect
 		. " OPTIONS (source 'hbase', types 'detect'$options); ALTER FOREIGN TABLE $table RENAME TO t");
 }
 
+# Runs the statement that the notices suggest for the parts of the key.
+sub split_key
+{
+	my ($notices) = @_;
+	return said('ALTER FOREIGN TABLE t ' . ($notices =~ /(DROP id,.*?;)/s)[0]);
+}
+
 # Returns the cells of columns, each given by a name and code for its value in row $_.
 sub cells_of
 {
@@ -86,10 +93,8 @@ for my $kind (sort keys %keys)
 	push @queries, 'SELECT max(id) FROM t' if type_of('id') ne 'bytea';
 	is(join('; ', grep { rows_sent($_) > 20 } @queries), '', "keys of $kind keep ranges, order and max");
 }
-my ($parts) = detect('', map { cell("pump#" . (1_704_067_200 + $_) . "#$_", 'cf:v', 'x') } 1 .. ROWS)
-	=~ /in its place:(.*NOT NULL)/s;
-said("CREATE FOREIGN TABLE parts ($parts, v text) SERVER hbase OPTIONS (table_name '$table', family 'cf')");
-cmp_ok(rows_sent("SELECT * FROM parts WHERE key1 = 'pump' ORDER BY key2 DESC, key3 DESC LIMIT 1"), '<=', 20,
+split_key(detect('', map { cell("pump#" . (1_704_067_200 + $_) . "#$_", 'cf:v', 'x') } 1 .. ROWS));
+cmp_ok(rows_sent("SELECT * FROM t WHERE key1 = 'pump' ORDER BY key2 DESC, key3 DESC LIMIT 1"), '<=', 20,
 	'proposed key parts keep their order');
 
 # Each case has the last part of the sampled keys, and that of a later key.
@@ -106,16 +111,14 @@ my %later = ('a counter that gains a digit' => [ sub { 998_000 + $_ }, 1_000_000
 for my $case (sort keys %later)
 {
 	my ($sampled, $part) = @{ $later{$case} };
-	($parts) = detect('', map { cell("shop$_#" . $sampled->(), 'cf:v', 'x') } 1 .. ROWS)
-		=~ /in its place:(.*NOT NULL)/s;
+	split_key(detect('', map { cell("shop$_#" . $sampled->(), 'cf:v', 'x') } 1 .. ROWS));
 	$t->htool(cell("shop#$part", 'cf:v', 'later'));
-	said('ALTER FOREIGN TABLE t DROP id, ' . $parts =~ s/^key/ADD key/gmr);
 	is(value("SELECT v FROM t WHERE key1 = 'shop' AND key2 = '$part'"), 'later', "proposed key parts find $case");
 }
 for my $ending (sub { $_ % 2 ? '.250Z' : '.000Z' }, sub {''})
 {
-	like(detect('', map { cell('shop#' . time_of($_) . $ending->(), 'cf:v', 'x') } 1 .. ROWS), qr/^key2 timestamp/m,
-		'a last field that is zero supports the format of a time');
+	like(detect('', map { cell('shop#' . time_of($_) . $ending->(), 'cf:v', 'x') } 1 .. ROWS),
+		qr/ADD key2 timestamp/, 'a last field that is zero supports the format of a time');
 }
 like(detect('', map { cell(time_of($_) . '.250Z', 'cf:v', 'x') } 1 .. ROWS), qr/ id timestamp.*omits fields/,
 	'a whole key that lacks this proof gets a remark');

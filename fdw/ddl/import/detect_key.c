@@ -1,0 +1,374 @@
+/*
+ * detect_key.c
+ *		Suggests columns for the parts of a sampled row key, as a statement that replaces the imported key column.
+ *
+ * A key is cut at a delimiter, around 8 bytes of a time, and behind a first part that was made from cells.  The import
+ * never declares these parts itself: queries miss or refuse a row outside the sample that contradicts them.
+ */
+#include "import.h"
+#include "sample.h"
+
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/uuid.h"
+
+/* Maximum number of parts between delimiters; a key with more is probably a path or a sentence. */
+#define MAX_DELIMITED_PARTS	8
+
+/* Candidate delimiters of a composite row key, in the order tried.  Those that also occur inside values come last. */
+static const uint8 delimiters[] = {0x00, 0x01, 0x02, 0x1F, '#', '|', '^', '~', ';', ',', '\t', '_', ':', '/', '-'};
+
+typedef struct SuggestedPart
+{
+	HtableGuess guess;
+	const char *expression;		/* SQL that makes the part from cells, or NULL. */
+	bool		is_negated_time;
+} SuggestedPart;
+
+/* ---- single parts ---- */
+
+static SuggestedPart *
+new_part(const char *type, const char *options)
+{
+	SuggestedPart *part = palloc0(sizeof(SuggestedPart));
+
+	part->guess = (HtableGuess) {type, options};
+	return part;
+}
+
+static void
+end_part_with_length(SuggestedPart *part, Size length)
+{
+	part->guess.options = psprintf("%s, length '%zu'", part->guess.options, length);
+}
+
+static void
+end_part_with_delimiter(SuggestedPart *part, uint8 delimiter)
+{
+	part->guess.options = psprintf("%s, terminator %s", part->guess.options,
+								   quote_literal_cstr(htable_declare_bytes((rc_bytes) {&delimiter, 1})));
+}
+
+/* Returns the part whose values all store a time, or a reversed number, in the same way; else NULL. */
+static SuggestedPart *
+suggest_long(const HtableEvidence *values)
+{
+	rc_long_layout layout = rc_classify_long(values->seen[0]);
+	SuggestedPart *part;
+
+	for (int64 i = 1; i < values->values; i++)
+	{
+		if (rc_classify_long(values->seen[i]) != layout)
+			return NULL;
+	}
+	switch (layout)
+	{
+		case RC_LONG_OTHER:
+			return NULL;
+		case RC_LONG_TIME:
+			return new_part("timestamptz(3)", ", encoding 'binary'");
+		case RC_LONG_REVERSED_TIME:
+			return new_part("timestamptz(3)", ", encoding 'binary', \"order\" 'desc'");
+		case RC_LONG_REVERSED_TIME_AS_TEXT:
+			return new_part("timestamptz(3)", ", format 'epoch_milliseconds', \"order\" 'desc'");
+		case RC_LONG_REVERSED_NUMBER:
+			return new_part("bigint", ", encoding 'binary', \"order\" 'desc'");
+		case RC_LONG_NEGATED_TIME:
+			part = new_part("bigint", ", encoding 'binary'");
+			part->is_negated_time = true;
+			return part;
+	}
+	pg_unreachable();
+}
+
+/* Are all values times such as 20240131235959?  Other numbers of 14 digits hardly begin with this century. */
+static bool
+all_are_compact_timestamps(const HtableEvidence *values)
+{
+	const HtableColumnOptions options = {.encoding = HTABLE_ENCODING_TEXT,.format = "YYYYMMDDHH24MISS"};
+	HtableCodec *codec = htable_codec_make(&options, TIMESTAMPOID, 0, "");
+	HtableBadValue bad;
+	Datum		ignored;
+
+	for (const rc_bytes *value = values->seen; value < values->seen + values->values; value++)
+	{
+		if (!codec->decode(codec, (const char *) value->data, value->len, &ignored, &bad) ||
+			memcmp(value->data, "20", strlen("20")) != 0)
+			return false;
+	}
+	return true;
+}
+
+/* Returns a part for these values, as yet without an end.  Sets values->text. */
+static SuggestedPart *
+suggest_part(HtableEvidence *values)
+{
+	SuggestedPart *part = suggest_long(values);
+	HtableGuess guess;
+
+	htable_evidence_classify_key(values, true);
+	if (part != NULL)
+		return part;
+	if (values->text && all_are_compact_timestamps(values))
+		return new_part("timestamp(0)", ", format 'YYYYMMDDHH24MISS'");
+	guess = htable_guess(values, HTABLE_TYPES_DETECT);
+	return new_part(guess.type, guess.options);
+}
+
+/* ---- cutting keys.  The functions return lists of SuggestedPart, or NIL if the keys do not fit. ---- */
+
+/* Returns the text parts between the delimiters.  There may be only one. */
+static List *
+cut_at_delimiter(const HtableEvidence *keys, uint8 delimiter)
+{
+	HtableEvidence values[MAX_DELIMITED_PARTS] = {{0}};
+	List	   *parts = NIL;
+	int			nparts = 0;
+
+	for (const rc_bytes *key = keys->seen; key < keys->seen + keys->values; key++)
+	{
+		int			n = 0;
+
+		for (size_t start = 0, at = 0; at <= key->len; at++)
+		{
+			if (at < key->len && key->data[at] != delimiter)
+				continue;
+			if (n == MAX_DELIMITED_PARTS || at == start)
+				return NIL;
+			htable_evidence_add(&values[n++], (rc_bytes) {key->data + start, at - start});
+			start = at + 1;
+		}
+		if (nparts > 0 && n != nparts)
+			return NIL;
+		nparts = n;
+	}
+	for (int i = 0; i < nparts; i++)
+	{
+		parts = lappend(parts, suggest_part(&values[i]));
+		if (!values[i].text)
+			return NIL;
+		if (i < nparts - 1)
+			end_part_with_delimiter(llast(parts), delimiter);
+	}
+	return parts;
+}
+
+/* Returns the values without their last `length` bytes. */
+static HtableEvidence
+without_end(const HtableEvidence *values, Size length)
+{
+	HtableEvidence heads = {0};
+
+	for (const rc_bytes *value = values->seen; value < values->seen + values->values; value++)
+		htable_evidence_add(&heads, (rc_bytes) {value->data, value->len - length});
+	return heads;
+}
+
+/* Returns `length` bytes of each value, which end `distance` bytes before its end. */
+static HtableEvidence
+bytes_near_end(const HtableEvidence *values, Size length, Size distance)
+{
+	HtableEvidence ends = {0};
+
+	for (const rc_bytes *value = values->seen; value < values->seen + values->values; value++)
+		htable_evidence_add(&ends, (rc_bytes) {value->data + value->len - distance - length, length});
+	return ends;
+}
+
+/* Returns the parts of the bytes in front of a time: text that ends with a delimiter, or one part of fixed width. */
+static List *
+cut_head(HtableEvidence *heads)
+{
+	SuggestedPart *part;
+
+	if (heads->min_length > 1)
+	{
+		HtableEvidence texts = without_end(heads, 1);
+		HtableEvidence ends = bytes_near_end(heads, 1, 0);
+		uint8		end = ends.seen[0].data[0];
+		bool		is_delimited = memchr(delimiters, end, sizeof(delimiters)) != NULL;
+		List	   *parts;
+
+		for (int64 i = 0; i < ends.values; i++)
+			is_delimited &= ends.seen[i].data[0] == end;
+		parts = is_delimited ? cut_at_delimiter(&texts, end) : NIL;
+		if (parts != NIL)
+		{
+			end_part_with_delimiter(llast(parts), end);
+			return parts;
+		}
+	}
+	if (heads->min_length != heads->max_length)
+		return NIL;
+	part = suggest_part(heads);
+	if (strcmp(part->guess.type, "text") == 0 || strcmp(part->guess.type, "bytea") == 0)
+		end_part_with_length(part, heads->min_length);
+	return list_make1(part);
+}
+
+/* Cuts the keys around a long that `distance` bytes follow, such as a random number that keeps them unique. */
+static List *
+cut_around_long(const HtableEvidence *keys, Size distance)
+{
+	HtableEvidence longs = bytes_near_end(keys, sizeof(int64), distance);
+	SuggestedPart *part = suggest_long(&longs);
+	HtableEvidence heads;
+	HtableEvidence tails;
+	List	   *parts = NIL;
+
+	if (part == NULL)
+		return NIL;
+	heads = without_end(keys, sizeof(int64) + distance);
+	if (heads.max_length > 0 && (parts = cut_head(&heads)) == NIL)
+		return NIL;
+	parts = lappend(parts, part);
+	if (distance == 0)
+		return parts;
+	tails = bytes_near_end(keys, distance, 0);
+	return lappend(parts, suggest_part(&tails));
+}
+
+static List *
+cut_keys(const HtableEvidence *keys)
+{
+	for (int i = 0; i < lengthof(delimiters); i++)
+	{
+		List	   *parts = cut_at_delimiter(keys, delimiters[i]);
+
+		if (list_length(parts) > 1)
+			return parts;
+	}
+	/* What follows a time is at most a UUID. */
+	for (Size distance = 0; distance <= UUID_LEN && distance + sizeof(int64) <= keys->min_length; distance++)
+	{
+		List	   *parts = cut_around_long(keys, distance);
+
+		if (parts != NIL)
+			return parts;
+	}
+	return NIL;
+}
+
+/* ---- keys whose first part was made from cells ---- */
+
+/* Returns the byte that follows the derived part in all keys, if it is a delimiter that no such part has; else -1. */
+static int
+delimiter_behind(const HtableDerivedHead *head)
+{
+	uint8		delimiter;
+
+	if (head->rests.min_length < 2)
+		return -1;
+	delimiter = head->rests.seen[0].data[0];
+	for (int64 i = 0; i < head->rests.values; i++)
+	{
+		if (head->rests.seen[i].data[0] != delimiter ||
+			(head->is_text && memchr(head->values.seen[i].data, delimiter, head->values.seen[i].len) != NULL))
+			return -1;
+	}
+	return memchr(delimiters, delimiter, sizeof(delimiters)) != NULL ? delimiter : -1;
+}
+
+static List *
+cut_rests(HtableEvidence *rests)
+{
+	List	   *parts = cut_keys(rests);
+
+	return parts != NIL ? parts : list_make1(suggest_part(rests));
+}
+
+static List *
+cut_behind_derived_head(HtableDerivedHead *head)
+{
+	SuggestedPart *part = new_part(head->is_text ? "text" : "bytea", "");
+	bool		has_fixed_width = head->values.min_length == head->values.max_length;
+	int			delimiter = delimiter_behind(head);
+	HtableEvidence rests = {0};
+
+	part->expression = head->expression;
+	if (head->rests.max_length == 0)
+		return list_make1(part);
+
+	/* Behind a part of fixed width, a zero byte is more likely the beginning of a binary number. */
+	if (delimiter < 0 || (delimiter == 0 && has_fixed_width))
+	{
+		if (!has_fixed_width)
+			return NIL;
+		end_part_with_length(part, head->values.min_length);
+		return lcons(part, cut_rests(&head->rests));
+	}
+	if (!head->is_text)
+		end_part_with_length(part, head->values.min_length);
+	end_part_with_delimiter(part, (uint8) delimiter);
+	for (const rc_bytes *rest = head->rests.seen; rest < head->rests.seen + head->rests.values; rest++)
+		htable_evidence_add(&rests, (rc_bytes) {rest->data + 1, rest->len - 1});
+	return lcons(part, cut_rests(&rests));
+}
+
+/* ---- the notice ---- */
+
+static List *
+suggest_parts(const HtableDeclaration *declaration)
+{
+	const HtableSample *sample = declaration->sample;
+	const HtableEvidence *keys = &sample->key;
+	bool		is_one_value = keys->class.type != RC_VALUE_UNKNOWN || keys->declined.type != RC_VALUE_UNKNOWN;
+	HtableDerivedHead *head;
+	List	   *parts;
+
+	/* The numbers in encoding "postgres" resemble Java's, but have other values. */
+	if (keys->values == 0 || (!keys->text && sample->may_be_postgres))
+		return NIL;
+	head = htable_find_derived_head(declaration);
+	parts = head != NULL ? cut_behind_derived_head(head) : NIL;
+	if (parts != NIL || is_one_value)
+		return parts;
+	parts = cut_keys(keys);
+	return list_length(parts) > 1 ? parts : NIL;
+}
+
+static void
+explain_part(StringInfo detail, const SuggestedPart *part, const char *name)
+{
+	if (part->expression != NULL)
+		appendStringInfo(detail, " Column %s seems to be made from cells, so a search by all columns in its "
+						 "expression reads a key range.", name);
+	if (part->is_negated_time)
+		appendStringInfo(detail, " Column %s seems to be a negated time in milliseconds, so it sorts the newest rows "
+						 "first. Read it as to_timestamp(-%s / 1000.0).", name, name);
+}
+
+void
+htable_report_key_parts(const HtableDeclaration *declaration, Oid relid)
+{
+	List	   *parts = suggest_parts(declaration);
+	StringInfoData sql;
+	StringInfoData detail;
+	ListCell   *lc;
+
+	if (parts == NIL)
+		return;
+	initStringInfo(&sql);
+	initStringInfo(&detail);
+	foreach(lc, parts)
+	{
+		SuggestedPart *part = lfirst(lc);
+		char	   *wanted = psprintf("key%d", foreach_current_index(lc) + 1);
+		char	   *name = htable_import_column_name(declaration->names, wanted, "_part");
+
+		if (part->expression != NULL)
+			part->guess.options = psprintf("%s, derived 'true'", part->guess.options);
+		appendStringInfo(&sql, ",\n  ADD %s", htable_declare_key_part(name, part->guess, declaration->collate));
+		if (part->expression != NULL)
+			appendStringInfo(&sql, " GENERATED ALWAYS AS (%s) STORED", part->expression);
+		explain_part(&detail, part, name);
+	}
+	ereport(NOTICE,
+			(errmsg("the row key of foreign table \"%s\" seems to have parts", get_rel_name(relid)),
+			 errdetail("All sampled keys fit the columns below, which you may rename. Run ANALYZE afterwards, so that "
+					   "a search can skip a first part such as a salt.%s", detail.data),
+			 errhint("To search by them, run: ALTER FOREIGN TABLE %s DROP %s%s;",
+					 DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relid))),
+					 get_attname(relid, 1, false), sql.data)));
+}
