@@ -35,5 +35,5 @@ SELECT day, id, nama
 
 \echo '--- 5. History: an import declares the table with a row for each timestamp'
 SELECT current_schema AS here \gset
-IMPORT FOREIGN SCHEMA monday FROM SERVER files INTO :"here" OPTIONS (shape 'versions', types 'guess');
+IMPORT FOREIGN SCHEMA monday FROM SERVER files INTO :"here" OPTIONS (shape 'versions', types 'detect');
 SELECT * FROM people WHERE id = 'p000020';

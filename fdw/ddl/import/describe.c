@@ -102,7 +102,9 @@ put_descriptor(Describer *describer)
 static void
 put_sample(Describer *describer)
 {
-	const HtableImportOptions options = {.shape = HTABLE_SHAPE_ROW,.sample_rows = describer->sample_rows};
+	const HtableImportOptions options = {
+		.shape = HTABLE_SHAPE_ROW,.types = HTABLE_TYPES_DETECT,.sample_rows = describer->sample_rows
+	};
 	HtableDeclaration *declaration;
 	HtableSample *sample;
 	rc_error	err;
