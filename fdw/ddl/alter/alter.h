@@ -38,6 +38,7 @@ typedef struct HtableMigration
 	/* True for ALTER FOREIGN TABLE, which may leave existing rows without a column's default or generated value. */
 	bool		may_skip_backfill;
 	Bitmapset  *redeclared;		/* Numbers of the columns whose options the statement sets. */
+	Bitmapset  *to_verify;		/* The same, without those for which a redeclaration sets only "on_bad_value". */
 	Bitmapset  *resized_keys;	/* Numbers of the key columns whose new types have cost them the option "length". */
 
 	/* Column types before the statement, indexed by attnum - 1; InvalidOid for added and dropped columns. */
@@ -357,6 +358,9 @@ extern bool htable_migrate_notices_enabled(void);
 
 /* Returns the table's mapping, or NULL on any error in its declaration, which a later statement may complete. */
 extern HtableMapping *htable_mapping_or_null_if_invalid(Oid relid);
+
+/* Gives a WARNING with the error that every query of the relation would raise, if it is a table of htable_fdw. */
+extern void htable_migrate_warn_if_unusable(Oid relid);
 
 /* Gives a NOTICE that the table's rows were not verified against `unverified_against`, unless such notices are off. */
 extern void htable_migrate_notice_unverified(Relation rel, const char *unverified_against);

@@ -1,12 +1,14 @@
 /*
  * alter_notices.c
- *		Notices for declarations that are valid, but probably not what their author wants.
+ *		Warns of declarations that no query can use, and gives notices for those that are probably not meant.
  *
  * The notices need only the catalog, so CREATE works without HBase.  Each concerns only the objects and columns that
  * the current statement declares.
  */
 #include "alter.h"
+#include "fdw/files/files.h"
 
+#include "access/table.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "mb/pg_wchar.h"
@@ -40,6 +42,47 @@ HtableMapping *
 htable_mapping_or_null_if_invalid(Oid relid)
 {
 	return htable_try_evaluate(read_table_mapping, &relid, false, NULL);
+}
+
+/* ---- unusable declarations ---- */
+
+/* Reads the declaration as each query does, and so raises the same error. */
+static bool
+read_declaration(void *arg)
+{
+	Oid			relid = *(Oid *) arg;
+
+	if (htable_is_file_table(relid))
+	{
+		Relation	rel = table_open(relid, NoLock);
+
+		htable_file_table_from_relation(rel);
+		table_close(rel, NoLock);
+	}
+	else
+		htable_mapping_read(relid);
+	return true;
+}
+
+/* This is no error, since a later statement may complete the declaration. */
+void
+htable_migrate_warn_if_unusable(Oid relid)
+{
+	ErrorData  *error;
+
+	if (!htable_migrate_notices_enabled() || !htable_table_uses_our_wrapper(relid))
+		return;
+	error = htable_attempt(read_declaration, &relid, true);
+	if (error == NULL)
+		return;
+	if (htable_sqlstate_must_end_query(error->sqlerrcode))
+		ReThrowError(error);
+	ereport(WARNING,
+			(errcode(error->sqlerrcode),
+			 errmsg("foreign table \"%s\" cannot be queried yet: %s", get_rel_name(relid), error->message),
+			 error->detail != NULL ? errdetail_internal("%s", error->detail) : 0,
+			 error->hint != NULL ? errhint("%s", error->hint) :
+			 errhint("Correct the declaration with ALTER FOREIGN TABLE.")));
 }
 
 /* ---- row keys ---- */

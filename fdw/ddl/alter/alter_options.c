@@ -37,7 +37,7 @@ may_have_new_family(const HtableMigration *migration, const HtableMapping *mappi
 			if (mapping->columns[i] != NULL && rc_bytes_equal(mapping->columns[i]->family, mapping->families[f]))
 				members = bms_add_member(members, i + 1);
 		}
-		if (members != NULL && bms_is_subset(members, migration->redeclared))
+		if (members != NULL && bms_is_subset(members, migration->to_verify))
 			return true;
 	}
 	return false;
@@ -47,11 +47,14 @@ may_have_new_family(const HtableMigration *migration, const HtableMapping *mappi
 static VerificationScope
 find_what_needs_verification(const HtableMigration *migration, const HtableMapping *mapping, const AlterTableStmt *stmt)
 {
-	bool		all = htable_statement_sets_named_option(stmt, "table_name, snapshot, family, extra_families, "
-														 "key_prefix, shape, max_versions, as_of, raw, "
-														 "row_ttl, encoding, map_encoding, null, on_bad_value, key, "
-														 "schema");
-	bool		key = htable_statement_sets_named_option(stmt, "salt_buckets, on_bad_key");
+	/* The options for bad data make no row wrong, so they need no notice.  ALTER TABLE promises readable rows. */
+	bool		bad_values = !migration->redeclares && htable_statement_sets_named_option(stmt, "on_bad_value");
+	bool		bad_keys = !migration->redeclares && htable_statement_sets_named_option(stmt, "on_bad_key");
+	bool		all = bad_values ||
+		htable_statement_sets_named_option(stmt, "table_name, snapshot, family, extra_families, key_prefix, shape, "
+										   "max_versions, as_of, raw, row_ttl, encoding, map_encoding, null, key, "
+										   "schema");
+	bool		key = bad_keys || htable_statement_sets_named_option(stmt, "salt_buckets");
 	bool		adds_rows = may_have_new_family(migration, mapping);
 	VerificationScope scope = {
 		NULL,
@@ -60,14 +63,14 @@ find_what_needs_verification(const HtableMigration *migration, const HtableMappi
 	};
 
 	for (int i = 0; i < mapping->nkeys; i++)
-		key |= bms_is_member(mapping->keys[i].column->attnum, migration->redeclared);
+		key |= bms_is_member(mapping->keys[i].column->attnum, migration->to_verify);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		/*
 		 * Added columns are skipped: rows get their cells only later, and alter_values.c warns of that.  But every
 		 * row must have room for a column with a position.
 		 */
-		bool		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->redeclared)) &&
+		bool		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->to_verify)) &&
 			(OidIsValid(migration->before[i].typid) ||
 			 (mapping->columns[i] != NULL && mapping->columns[i]->position > 0));
 
@@ -160,7 +163,9 @@ htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *
 	mapping = htable_mapping_or_null_if_invalid(RelationGetRelid(migration->rel));
 	if (mapping == NULL)
 	{
-		htable_migrate_notice_unverified(migration->rel, "its new options, since the declaration is not valid yet");
+		/* The cause gets a warning.  Only ALTER TABLE would otherwise be taken to have verified the rows. */
+		if (!migration->redeclares)
+			htable_migrate_notice_unverified(migration->rel, "its new options, since the declaration is not valid yet");
 		return;
 	}
 	if (htable_statement_sets_named_option(stmt, "mvcc, exclusive, write_mode, row_ttl, table_name, salt_buckets"))

@@ -92,6 +92,44 @@ SKIP:
 		'a collation that prevents ranges');
 }
 
+# ---- declarations that no query can use ----
+
+my $unsigned = table(q{k int OPTIONS (column ':key', unsigned 'true', length '3')});
+my $endless = table(qq{a bytea OPTIONS (column ':key'), $key});
+my $restore = q{SET check_function_bodies = off; SELECT set_config('search_path', '', true)};
+like(said($unsigned), qr/^WARNING: .*"t" cannot be queried yet: "unsigned" needs.*DETAIL: +Column "k".*HINT: .*ALTER/s,
+	'CREATE says why no query can use a declaration');
+like(said($endless), qr/^WARNING: .*has no end.*HINT: .*"terminator"/s, '... with the hint that a query would get');
+for my $change ('OPTIONS (DROP family)', q{ALTER v OPTIONS (ADD unsigned 'true', ADD length '3')}, 'ALTER at TYPE text')
+{
+	like(said(table("$key, v int, at bigint OPTIONS (column ':timestamp')"), "ALTER FOREIGN TABLE t $change"),
+		qr/\AWARNING: +foreign table "t" cannot be queried yet: (?!.*NOTICE)/s, "... and so does $change");
+}
+like(said(q{CREATE FOREIGN TABLE t (n text OPTIONS (column ':size')) SERVER hbase OPTIONS (path 'x.json')}),
+	qr/^WARNING: .*cannot show ":size"/, '... also for a table of files');
+my @repair = ($endless, q{ALTER FOREIGN TABLE t ALTER a OPTIONS (ADD length '2')});
+unlike(said(@repair), qr/WARNING|ERROR/, 'a later statement may complete the declaration');
+is(said(@repair, 'TABLE t'), '', '... after which queries work');
+is(said($restore, $endless), '', 'a restore passes through such a state quietly');
+is(said($restore, table("a text, $key"), q{ALTER FOREIGN TABLE public.t ALTER a OPTIONS (column ':key')}), '',
+	'... also when it sets the options of columns');
+
+# ---- rows that were not verified ----
+
+my $checked = table("$key, n int");
+for my $change (q{OPTIONS (ADD on_bad_value 'null')}, q{OPTIONS (ADD on_bad_key 'skip', ADD cache_blocks 'on')},
+	q{ALTER n OPTIONS (ADD on_bad_value 'null')})
+{
+	is(said($checked, "ALTER FOREIGN TABLE t $change"), '', "no row can become wrong by $change");
+}
+for my $change (q{OPTIONS (ADD on_bad_value 'null', ADD salt_buckets '4')},
+	q{ALTER n OPTIONS (ADD on_bad_value 'null', ADD format 'canonical')})
+{
+	like(said($checked, "ALTER FOREIGN TABLE t $change"), qr/not verified/, "rows can become wrong by $change");
+}
+like(said($checked, q{ALTER TABLE t ALTER n OPTIONS (ADD on_bad_value 'error')}), qr/^ERROR/,
+	'ALTER TABLE still verifies that the rows can be read');
+
 # ---- hints that are whole statements ----
 
 my $db = $t->connect;
