@@ -113,6 +113,23 @@ add_hint_for_phoenix_column(const HtableColumn *column)
 				"such as 'binary' or 'text', and without the options \"phoenix_type\" and \"length\".");
 }
 
+/* The rows of Phoenix's views are in the HBase table of their base table, and may have further key columns. */
+static void
+add_hint_for_phoenix_key(const HtableDecoder *decoder, const HtableColumn *column)
+{
+	size_t		width = column->codec->width;
+	bool		is_last = decoder->mapping->keys[column->part].last;
+
+	if (width == 0 || geterrcode() != ERRCODE_INVALID_BINARY_REPRESENTATION)
+		return;
+	if (is_last && decoder->decoded.len > width)
+		errhint("If a view in Phoenix adds key columns, import the table again, "
+				"or declare a last key column of type bytea for their bytes.");
+	else if (column->part > 0 && decoder->decoded.len == 0)
+		errhint("If a view in Phoenix adds this key column, the table option on_bad_key 'skip' "
+				"omits the rows that lack it.");
+}
+
 void
 htable_add_column_declaration_hint(const HtableDecoder *decoder)
 {
@@ -129,7 +146,11 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 				strncmp(column->codec->format, "epoch", strlen("epoch")) == 0 ? " and type numeric" :
 				column->typmod >= 0 ? " and a type without precision" : "");
 	if (column->codec != NULL && column->codec->encoding == HTABLE_ENCODING_PHOENIX)
+	{
 		add_hint_for_phoenix_column(column);
+		if (column->kind == HTABLE_COLUMN_KEY)
+			add_hint_for_phoenix_key(decoder, column);
+	}
 	if (column->codec != NULL && add_hint_for_timestamp(column, decoder->decoded))
 		return;
 	if (column->kind == HTABLE_COLUMN_MAP)
