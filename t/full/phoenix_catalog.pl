@@ -12,7 +12,7 @@ use lib "$FindBin::RealBin/../lib";
 use HTableGate;
 use HTableNode;
 use HTablePhoenix;
-use HTableTest qw(messages_of now_ms put wait_for);
+use HTableTest qw(now_ms put wait_for);
 use Test::More;
 use Time::HiRes qw(sleep);
 
@@ -148,29 +148,6 @@ is_noticed($_->[0], $_->[1], 'ALTER TABLE @T DROP COLUMN A', "ALTER TABLE \@T AD
 	[ 'a changed default', qr/default 2/, 'INTEGER DEFAULT 2' ],
 	[ 'a removed default', qr/default NULL/, 'INTEGER' ], [ 'another type in the same cell', qr/type FLOAT/, 'FLOAT' ];
 is_noticed('a dropped column whose cell has its name', qr/"a" was dropped/, 'ALTER TABLE @T DROP COLUMN A');
-
-# ---- views with a condition ----
-
-phoenix('DROP TABLE IF EXISTS @KINDS CASCADE',
-	'CREATE TABLE @KINDS (KIND CHAR(1) NOT NULL, NR INTEGER NOT NULL, S VARCHAR CONSTRAINT PK PRIMARY KEY (KIND, NR))',
-	'CREATE VIEW @LONGER (PART INTEGER NOT NULL, NOTE VARCHAR CONSTRAINT PK PRIMARY KEY (PART))'
-		. q{ AS SELECT * FROM @KINDS WHERE KIND = 'l'},
-	q{CREATE VIEW @NESTED AS SELECT * FROM @LONGER WHERE NR = 1},
-	q{CREATE VIEW @WIDER (EXTRA VARCHAR) AS SELECT * FROM @KINDS WHERE KIND = 'w'},
-	q{UPSERT INTO @LONGER (NR, S, PART, NOTE) VALUES (1, 's', 2, 'note')},
-	q{UPSERT INTO @WIDER (NR, EXTRA) VALUES (3, 'extra')});
-my $import = 'IMPORT FOREIGN SCHEMA ' . SCHEMA . " %s FROM SERVER $server INTO views OPTIONS (case 'lower')";
-my $notices = messages_of($db, 'CREATE SCHEMA views; SET LOCAL client_min_messages = notice; ' . sprintf $import, '');
-like($notices, qr/skipped Phoenix view "TAPCAT.$_".*\nDETAIL: .*(?:KIND|NR) = /, "view $_ is skipped for its condition")
-	for qw(LONGER NESTED WIDER);
-$db->do(sprintf $import, 'LIMIT TO (longer, nested, wider)');
-is(answer(q{SELECT to_regclass('views.' || v) FROM unnest('{longer, nested, wider}'::text[]) AS v}), q{  },
-	'... even if LIMIT TO names them');
-$db->do(qq{CREATE FOREIGN TABLE views.longer (kind char(1) OPTIONS (column ':key'), nr int OPTIONS (column ':key'),
-	part int OPTIONS (column ':key'), note text OPTIONS (column '0:\\x80\\x0C')) SERVER $server
-	OPTIONS (table_name '} . SCHEMA . q{.KINDS', encoding 'phoenix', on_bad_key 'skip')});
-is(answer(q{SELECT * FROM views.longer WHERE kind = 'l'}), 'l|1|2|note', 'such a view can be declared by hand');
-phoenix('DROP TABLE @KINDS CASCADE');
 
 # ---- a slow or unreachable catalog or master ----
 

@@ -55,7 +55,7 @@ storage          servers,tools        t/full/storage.pl on HDFS and S3
 PARTS
     for name in $(full_cluster_parts); do echo "$name servers t/full/$name.pl on the cluster"; done
     cat <<'PARTS'
-phoenix          -                    t/full/phoenix{,_catalog,_reads,_writes,_concurrent}.pl on an HBase with Apache Phoenix
+phoenix          -                    t/full/phoenix{,_catalog,_views,_reads,_writes,_concurrent}.pl on an HBase with Apache Phoenix
 phoenix_cluster  -                    t/full/phoenix_cluster.pl on a cluster with Phoenix and namespace mapping
 phoenix_kerberos -                    t/full/phoenix_kerberos.pl on an HBase with Phoenix, Kerberos and ACLs
 rights           -                    t/full/rights.pl on an HBase with ACLs and no Kerberos
@@ -73,7 +73,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|application_keys|stored_data|costs|recovery|bulk_cluster|bulk_kerberos|hosts_.*)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|views|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|application_keys|stored_data|costs|recovery|bulk_cluster|bulk_kerberos|hosts_.*)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -198,7 +198,7 @@ suites_full_named() {
     for name in "$@"; do
         case $name in
             full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/orm_indexes|full/orm_keys|full/application_keys|full/stored_data|full/costs|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
-            full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
+            full/phoenix|full/phoenix_catalog|full/phoenix_views|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             full/hosts_*) suite_hosts "$name" ;;
             *) cluster+=("$name") ;;
         esac
@@ -508,7 +508,7 @@ suite_own() (
 # classes write.
 PHOENIX_SETTINGS=(HTABLE_PHOENIX=1 HTABLE_WAL_CODEC=org.apache.hadoop.hbase.regionserver.wal.IndexedWALEditCodec)
 suite_phoenix() {
-    OWN_SCRIPTS=${*:-phoenix phoenix_catalog phoenix_reads phoenix_writes phoenix_concurrent} suite_own phoenix "${PHOENIX_SETTINGS[@]}"
+    OWN_SCRIPTS=${*:-phoenix phoenix_catalog phoenix_views phoenix_reads phoenix_writes phoenix_concurrent} suite_own phoenix "${PHOENIX_SETTINGS[@]}"
 }
 suite_phoenix_cluster() { OWN_PART=cluster suite_own phoenix_cluster HTABLE_PHOENIX=1 HTABLE_PHOENIX_NAMESPACES=1; }
 suite_phoenix_kerberos() { suite_own phoenix_kerberos "${PHOENIX_SETTINGS[@]}" HTABLE_SECURE=1; }

@@ -18,6 +18,17 @@ htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array)
 	return info;
 }
 
+static bool
+has_fixed_width(const HtablePhoenixColumn *column)
+{
+	bool		is_array;
+	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
+
+	if (info == NULL || is_array)
+		return false;
+	return info->width > 0 || info->type == RC_PHOENIX_CHAR || info->type == RC_PHOENIX_BINARY;
+}
+
 bool
 htable_phoenix_has_old_key(const HtablePhoenixTable *table)
 {
@@ -31,11 +42,77 @@ htable_phoenix_has_old_key(const HtablePhoenixTable *table)
 		bool		is_array;
 		const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
 
-		if (column->family == NULL && column->descending && info != NULL &&
-			(is_array || (info->width == 0 && info->type != RC_PHOENIX_CHAR &&
-						  info->type != RC_PHOENIX_BINARY)))
+		if (column->family == NULL && column->descending && info != NULL && !has_fixed_width(column))
 			return true;
 	}
+	return false;
+}
+
+/* The table must be resolved and not broken, so that it has a row key whose columns are in order. */
+static const HtablePhoenixColumn *
+last_key_column(const HtablePhoenixTable *table)
+{
+	const HtablePhoenixColumn *last = NULL;
+	ListCell   *lc;
+
+	foreach(lc, table->columns)
+	{
+		const HtablePhoenixColumn *column = lfirst(lc);
+
+		if (column->family == NULL)
+			last = column;
+	}
+	Assert(last != NULL);
+	return last;
+}
+
+/* Does the view's row key have this column in the same place, and further columns after it? */
+static bool
+key_continues_after(const HtablePhoenixTable *view, const HtablePhoenixColumn *key_column)
+{
+	ListCell   *lc;
+
+	foreach(lc, view->columns)
+	{
+		const HtablePhoenixColumn *column = lfirst(lc);
+
+		if (column->family == NULL && column->key_part == key_column->key_part)
+			return strcmp(column->name, key_column->name) == 0 && column != last_key_column(view);
+	}
+	return false;
+}
+
+/* The list is kept in the base table, since an import asks again for each of what may be thousands of views. */
+static const List *
+extending_views(HtableCatalogue *catalogue, HtablePhoenixTable *base)
+{
+	ListCell   *lc;
+
+	if (base->knows_extending_views)
+		return base->extending_views;
+	foreach(lc, htable_catalogue_views(catalogue, base))
+	{
+		HtablePhoenixTable *view = lfirst(lc);
+
+		if (view->broken == NULL && key_continues_after(view, last_key_column(base)))
+			base->extending_views = lappend(base->extending_views, view);
+	}
+	base->knows_extending_views = true;
+	return base->extending_views;
+}
+
+bool
+htable_phoenix_views_extend_key(HtableCatalogue *catalogue, const HtablePhoenixTable *table)
+{
+	const HtablePhoenixColumn *last = last_key_column(table);
+	ListCell   *lc;
+
+	/* Phoenix extends only a key whose end is known (MetaDataClient.throwIfLastPKOfParentIsVariableLength). */
+	if (table->mapped || !has_fixed_width(last))
+		return false;
+	foreach(lc, extending_views(catalogue, table->base))
+		if (key_continues_after(lfirst(lc), last))
+			return true;
 	return false;
 }
 

@@ -793,9 +793,12 @@ scan_for_views(HtableCatalogue *catalogue, const HtablePhoenixTable *table)
 	List	   *views = NIL;
 	ListCell   *lc;
 
-	catalogue->all = read_tables(catalogue, NULL, NULL, 0);
-	foreach(lc, catalogue->all)
-		complete(lfirst(lc));
+	if (catalogue->all == NIL)
+	{
+		catalogue->all = read_tables(catalogue, NULL, NULL, 0);
+		foreach(lc, catalogue->all)
+			complete(lfirst(lc));
+	}
 	foreach(lc, catalogue->all)
 		if (is_view_of(catalogue, lfirst(lc), table))
 			views = lappend(views, lfirst(lc));

@@ -87,13 +87,17 @@ typedef struct HtablePhoenixTable
 
 	/* Set by htable_catalogue_resolve. */
 	bool		resolved;
-	const struct HtablePhoenixTable *base;	/* Base table of a view; otherwise the table itself. */
+	struct HtablePhoenixTable *base;	/* Base table of a view; otherwise the table itself. */
 	bool		mapped;			/* Whether the HBase table was created outside Phoenix. */
 	char	   *hbase_name;		/* Name of the HBase table, in the form of the option table_name. */
 	const char *marker_family;	/* Family of the marker cell that every row has; NULL if there is none. */
 	/* Whether Phoenix gives rows written through this view another marker cell than the base table's. */
 	bool		marks_otherwise;
 	bool		adds_columns;	/* Whether this view has columns that the base table lacks. */
+
+	/* Set in a base table by htable_phoenix_views_extend_key. */
+	bool		knows_extending_views;
+	List	   *extending_views;	/* The table's views that add columns to its row key. */
 } HtablePhoenixTable;
 
 typedef struct HtableCatalogue HtableCatalogue;
@@ -164,6 +168,12 @@ extern const rc_phoenix_info *htable_phoenix_type_of(const HtablePhoenixColumn *
 
 /* Does the row key have a descending part of variable length in the form of Phoenix before 4.5? */
 extern bool htable_phoenix_has_old_key(const HtablePhoenixTable *table);
+
+/*
+ * Can the row keys of a resolved table or view go on after its last key column, because a view adds further ones?
+ * The first call for a base table reads its views, including those of tenants and of other schemas.
+ */
+extern bool htable_phoenix_views_extend_key(HtableCatalogue *catalogue, const HtablePhoenixTable *table);
 
 /* Returns the column's 1-based position in the cell that stores its whole family, or 0 if its number is malformed. */
 extern int	htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColumn *column);

@@ -21,15 +21,23 @@
 /* The option `missing` takes up to four characters for a byte, and must fit into a row of pg_attribute. */
 #define MAX_DEFAULT		1500
 
+/* Name of the column that shows the bytes which views add to a row key. */
+#define KEY_SUFFIX_COLUMN	"key_suffix"
+
+/* End of the name of the foreign table that a notice suggests for a view with a condition. */
+#define ROWS_TABLE_SUFFIX	"_rows"
+
 /* A table on its way to a declaration. */
 typedef struct Declarer
 {
 	HtableImport *import;
+	HtableCatalogue *catalogue;
 	const HtablePhoenixTable *table;
 	const char *what;			/* as messages name it */
 	List	   *names;			/* of its columns so far */
 	StringInfoData sql;			/* the columns */
 	bool		has_cells;
+	bool		has_key_suffix; /* Whether a last column shows what views add to the row key. */
 	int			nleft_out;
 	StringInfoData left_out;	/* columns, with the reasons */
 } Declarer;
@@ -207,7 +215,7 @@ refusal(const Declarer *declarer, const HtablePhoenixColumn *column)
 		return default_refusal(declarer->table, column);
 	if (place_of(declarer->table, column) == NULL)
 		return "the name of its cell is malformed";
-	if (list_length(declarer->names) >= MaxHeapAttributeNumber)
+	if (list_length(declarer->names) + declarer->has_key_suffix >= MaxHeapAttributeNumber)
 		return "a foreign table cannot have more columns";
 	return NULL;
 }
@@ -283,6 +291,19 @@ declare_column(Declarer *declarer, const HtablePhoenixColumn *column)
 	declarer->names = lappend(declarer->names, name);
 }
 
+/*
+ * Phoenix shows the rows of a view in its parent too, and ignores the key columns that the view adds.  Here those bytes
+ * need a column, since the key columns must identify a row.  It comes last, so that the others keep their positions.
+ */
+static void
+declare_key_suffix(Declarer *declarer)
+{
+	char	   *name = htable_import_column_name(declarer->names, KEY_SUFFIX_COLUMN, "");
+
+	appendStringInfo(&declarer->sql, ",\n  %s bytea OPTIONS (column ':key')", quote_identifier(name));
+	declarer->names = lappend(declarer->names, name);
+}
+
 static void
 leave_out(Declarer *declarer, const HtablePhoenixColumn *column, const char *reason)
 {
@@ -296,6 +317,7 @@ declare_columns(Declarer *declarer)
 {
 	ListCell   *lc;
 
+	declarer->has_key_suffix = htable_phoenix_views_extend_key(declarer->catalogue, declarer->table);
 	foreach(lc, declarer->table->columns)
 	{
 		const HtablePhoenixColumn *column = lfirst(lc);
@@ -311,6 +333,8 @@ declare_columns(Declarer *declarer)
 			return false;
 		}
 	}
+	if (declarer->has_key_suffix)
+		declare_key_suffix(declarer);
 	if (declarer->nleft_out > 0)
 		ereport(NOTICE,
 				(errmsg_plural("left out %d column of %s", "left out %d columns of %s",
@@ -390,7 +414,7 @@ skip_expiring_rows(const char *what, const HtablePhoenixTable *table)
 }
 
 static void
-append_options(Declarer *declarer, const char *name, StringInfo sql)
+append_options(Declarer *declarer, StringInfo sql)
 {
 	const HtablePhoenixTable *table = declarer->table;
 	const char *reason = read_only_reason(table);
@@ -410,50 +434,82 @@ append_options(Declarer *declarer, const char *name, StringInfo sql)
 	/* else it would be rows of all families, those of local indexes among them */
 	if (!declarer->has_cells && table->marker_family != NULL)
 		appendStringInfo(sql, ", family %s", quote_literal_cstr(table->marker_family));
-	if (reason == NULL)
-		return;
-	appendStringInfo(sql, ", updatable 'off', read_only_reason %s", quote_literal_cstr(reason));
-	ereport(NOTICE,
-			(errmsg("foreign table \"%s\" is read-only", name),
-			 errdetail_internal("%s", reason)));
+	if (reason != NULL)
+		appendStringInfo(sql, ", updatable 'off', read_only_reason %s", quote_literal_cstr(reason));
+}
+
+/* Returns the CREATE FOREIGN TABLE command, or NULL after a notice if the row key cannot be declared. */
+static char *
+make_declaration(Declarer *declarer, const char *quoted_name)
+{
+	StringInfoData sql;
+
+	initStringInfo(&declarer->sql);
+	initStringInfo(&declarer->left_out);
+	if (!declare_columns(declarer))
+		return NULL;
+	initStringInfo(&sql);
+	appendStringInfo(&sql, "CREATE FOREIGN TABLE %s (%s\n) SERVER %s OPTIONS (", quoted_name, declarer->sql.data,
+					 quote_identifier(htable_session_server_name(declarer->import->connection)));
+	append_options(declarer, &sql);
+	appendStringInfoChar(&sql, ')');
+	return sql.data;
 }
 
 static void
 declare_table(Declarer *declarer, const char *name)
 {
 	HtableImport *import = declarer->import;
-	StringInfoData sql;
+	const char *sql = make_declaration(declarer, quote_identifier(name));
+	const char *why_read_only = read_only_reason(declarer->table);
 
-	initStringInfo(&declarer->sql);
-	initStringInfo(&declarer->left_out);
-	if (!declare_columns(declarer))
+	if (sql == NULL)
 		return;
-	initStringInfo(&sql);
-	appendStringInfo(&sql, "CREATE FOREIGN TABLE %s (%s\n) SERVER %s OPTIONS (",
-					 quote_identifier(name), declarer->sql.data,
-					 quote_identifier(htable_session_server_name(import->connection)));
-	append_options(declarer, name, &sql);
-	appendStringInfoChar(&sql, ')');
-	htable_import_add(import, name, sql.data);
+	if (why_read_only != NULL)
+		ereport(NOTICE,
+				(errmsg("foreign table \"%s\" is read-only", name),
+				 errdetail_internal("%s", why_read_only)));
+	if (declarer->has_key_suffix)
+		ereport(NOTICE,
+				(errmsg("foreign table \"%s\" has the additional key column \"%s\"",
+						name, (const char *) llast(declarer->names)),
+				 errdetail("It shows the bytes that Phoenix's views add to the row key, and is NULL in other rows.")));
+	htable_import_add(import, name, sql);
 	htable_phoenix_forget(import->connection, (const char *) htable_mapping_name(declarer->table->hbase_name).data);
 }
 
-/* A foreign table would show all rows of the table under the view, also those of other views. */
+/*
+ * A foreign table would show all rows of the table under the view, also those of other views.  Even a condition that
+ * only fixes leading key columns cannot become a key_prefix: the catalog has it only as SQL.  VIEW_CONSTANT belongs to
+ * the rows of inherited columns, which Phoenix omits for a view (MetaDataClient.createTableInternal), and Phoenix
+ * itself parses the statement again (WhereConstantParser).
+ */
 static void
-skip_view(const char *what, const HtablePhoenixTable *view)
+skip_view(Declarer *declarer, const char *name)
 {
+	const char *target = "the foreign table of its base table.";
+
+	/* Users could hardly declare the view's own columns, whose cells have numbers for names. */
+	if (declarer->table->adds_columns)
+	{
+		char	   *rows_name = psprintf("%s" ROWS_TABLE_SUFFIX, htable_import_clip(name, strlen(ROWS_TABLE_SUFFIX)));
+		char	   *sql = make_declaration(declarer,
+										   quote_qualified_identifier(declarer->import->stmt->local_schema, rows_name));
+
+		if (sql == NULL)
+			return;
+		target = psprintf("this foreign table, which also shows the rows outside the view:\n%s;", sql);
+	}
 	ereport(NOTICE,
-			(errmsg("skipped %s: a foreign table cannot have its condition", what),
-			 errdetail("The view is %s.", view->condition),
-			 view->adds_columns ? errhint("Declare a foreign table with the view's columns, "
-										  "and create a view on it that has the condition.") :
-			 errhint("Create a view on the foreign table of its base table.")));
+			(errmsg("skipped %s: a foreign table cannot have its condition", declarer->what),
+			 errdetail("The view is %s.", declarer->table->condition),
+			 errhint("Create a view with that condition and WITH CHECK OPTION on %s", target)));
 }
 
 static void
 import_table(HtableImport *import, HtableCatalogue *catalogue, HtablePhoenixTable *table)
 {
-	Declarer	declarer = {.import = import, .table = table};
+	Declarer	declarer = {.import = import, .catalogue = catalogue, .table = table};
 	const char *ignored;
 	const char *full_name = htable_catalogue_full_name(table);
 	const char *name;
@@ -466,14 +522,14 @@ import_table(HtableImport *import, HtableCatalogue *catalogue, HtablePhoenixTabl
 		htable_import_skip(declarer.what, psprintf("its description in Phoenix's catalog is broken: %s", table->broken));
 	else if (table->transactional)
 		htable_import_skip(declarer.what, "it is transactional, so only Phoenix knows which rows are committed");
-	else if (table->condition != NULL)
-		skip_view(declarer.what, table);
 	else if (has_undeclarable_ttl(table))
 		skip_expiring_rows(declarer.what, table);
 	else if (htable_check_table_name(table->hbase_name, &ignored) != NULL)
 		htable_import_skip(declarer.what, psprintf("HBase can have no table \"%s\"", table->hbase_name));
 	else if (htable_phoenix_has_old_key(table))
 		htable_import_skip(declarer.what, "its row key has the form of Phoenix before 4.5");
+	else if (table->condition != NULL)
+		skip_view(&declarer, name);
 	else
 		declare_table(&declarer, name);
 }
