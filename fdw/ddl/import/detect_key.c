@@ -333,7 +333,8 @@ explain_part(StringInfo detail, const SuggestedPart *part, const char *name)
 {
 	if (part->expression != NULL)
 		appendStringInfo(detail, " Column %s seems to be made from cells, so a search by all columns in its "
-						 "expression reads a key range.", name);
+						 "expression reads a key range. Omit its option \"derived\" if a program changes these cells "
+						 "later, since the search would miss such rows.", name);
 	if (part->is_negated_time)
 		appendStringInfo(detail, " Column %s seems to be a negated time in milliseconds, so it sorts the newest rows "
 						 "first. Read it as to_timestamp(-%s / 1000.0).", name, name);
