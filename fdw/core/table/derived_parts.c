@@ -11,6 +11,7 @@
 
 #include "access/sysattr.h"
 #include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
@@ -74,6 +75,10 @@ source_obstacle(const HtableColumn *input)
 						input->name, format_type_be(input->typid));
 	if (OidIsValid(input->collation) && !get_collation_isdeterministic(input->collation))
 		return psprintf("Column \"%s\" has a nondeterministic collation.", input->name);
+	/* Other programs hash UTF-8, but md5 hashes the bytes of the database's encoding. */
+	if (OidIsValid(input->collation) && GetDatabaseEncoding() != PG_UTF8)
+		return psprintf("In a database of encoding \"%s\", the text of column \"%s\" has other bytes than in HBase.",
+						GetDatabaseEncodingName(), input->name);
 	return NULL;
 }
 

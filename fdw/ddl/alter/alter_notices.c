@@ -155,8 +155,8 @@ warn_of_ignored_derivation(const HtableMapping *mapping, const HtableColumn *col
 				 errmsg("option \"derived\" cannot apply to column \"%s\" of foreign table \"%s\"",
 						column->name, mapping->relname),
 				 errdetail_internal("%s", obstacle),
-				 errhint("Generate the key column from cells of type text, varchar, bytea, uuid, boolean, an integer, "
-						 "a date or a time. Otherwise drop the option, and search by the key column.")));
+				 errhint("Generate the key column from cells of type bytea, uuid, boolean, an integer, a date, a time, "
+						 "or in a UTF8 database text. Otherwise drop the option, and search by the key column.")));
 }
 
 /* ---- the notation of hbase.columns.mapping ---- */

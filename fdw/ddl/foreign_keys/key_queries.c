@@ -8,7 +8,7 @@
  * statement.
  */
 #include "foreign_keys.h"
-#include "fdw/read/source/source.h"
+#include "fdw/read/plan/plan.h"
 
 #include "access/table.h"
 #include "access/xact.h"
@@ -149,6 +149,9 @@ htable_key_trigger(Oid oid)
 
 /* ---- SQL ---- */
 
+/* The table that a query searches. */
+#define ALIAS	HTABLE_FOREIGN_KEY_ALIAS
+
 typedef struct KeyColumn
 {
 	const char *name;			/* Quoted. */
@@ -178,15 +181,15 @@ operand_sql(const char *alias, KeyColumn column)
 				 format_type_extended(column.type, -1, FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
 }
 
-/* Returns a comparison of a column of "t" without its right side. */
+/* Returns a comparison of a column without its right side. */
 static char *
-comparison_sql(KeyColumn column)
+comparison_sql(const char *alias, KeyColumn column)
 {
 	Oid			equals = lookup_type_cache(column.type, TYPECACHE_EQ_OPR)->eq_opr;
 
 	if (!OidIsValid(equals))
 		elog(ERROR, "column %s of a foreign key has no equality operator", column.name);
-	return psprintf("%s OPERATOR(%s.%s)", operand_sql("t", column),
+	return psprintf("%s OPERATOR(%s.%s)", operand_sql(alias, column),
 					quote_identifier(get_namespace_name(GetSysCacheOid1(OPEROID, Anum_pg_operator_oprnamespace,
 																		ObjectIdGetDatum(equals)))),
 					get_opname(equals));
@@ -198,12 +201,12 @@ htable_key_join_sql(const HtableKeyEnd *end, const char *alias)
 	char	   *sql = "";
 
 	for (int i = 0; i < list_length(end->columns); i++)
-		sql = psprintf("%s%s%s %s", sql, i > 0 ? " AND " : "", comparison_sql(column_of(end, i)),
+		sql = psprintf("%s%s%s %s", sql, i > 0 ? " AND " : "", comparison_sql("t", column_of(end, i)),
 					   operand_sql(alias, column_of(end, i)));
 	return sql;
 }
 
-/* Returns the condition that a row of "t" has one of `nrows` sets of parameters. */
+/* Returns the condition that a row of ALIAS has one of `nrows` sets of parameters. */
 static char *
 condition_sql(const HtableKeyEnd *end, int nrows)
 {
@@ -213,7 +216,7 @@ condition_sql(const HtableKeyEnd *end, int nrows)
 	StringInfoData sql;
 
 	for (int i = 0; i < width; i++)
-		comparisons = lappend(comparisons, comparison_sql(column_of(end, i)));
+		comparisons = lappend(comparisons, comparison_sql(ALIAS, column_of(end, i)));
 	initStringInfo(&sql);
 	for (int i = 0; i < nrows * width; i++)
 	{
@@ -239,8 +242,8 @@ condition_by_row_key(const HtableKeyEnd *end, char *condition)
 	row_key.columns = list_make1(makeString(get_attname(storage, linitial_int(attnums), false)));
 	if (equal(row_key.columns, end->columns) || !OidIsValid(get_array_type(column_of(&row_key, 0).type)))
 		return condition;
-	return psprintf("%s ANY (ARRAY(SELECT %s FROM %s t WHERE %s)) AND coalesce(%s, false)",
-					comparison_sql(column_of(&row_key, 0)), operand_sql("t", column_of(&row_key, 0)),
+	return psprintf("%s ANY (ARRAY(SELECT %s FROM %s " ALIAS " WHERE %s)) AND coalesce(%s, false)",
+					comparison_sql(ALIAS, column_of(&row_key, 0)), operand_sql(ALIAS, column_of(&row_key, 0)),
 					htable_key_table_sql(end->relid), condition, condition);
 }
 
@@ -253,16 +256,16 @@ query_sql(const HtableKeyEnd *end, HtableKeyQuery query, int nrows)
 	const char *targets = "";
 
 	if (query == HTABLE_KEY_LOCK_REFERENCED)
-		return psprintf("SELECT FROM %s t WHERE %s FOR KEY SHARE", table,
+		return psprintf("SELECT FROM %s " ALIAS " WHERE %s FOR KEY SHARE", table,
 						nrows > 1 ? condition_by_row_key(end, condition) : condition);
 	if (query == HTABLE_KEY_FIND_REFERRING)
-		return psprintf("SELECT FROM %s t WHERE %s FOR KEY SHARE", table, condition);
+		return psprintf("SELECT FROM %s " ALIAS " WHERE %s FOR KEY SHARE", table, condition);
 	if (query == HTABLE_KEY_DELETE_REFERRING)
-		return psprintf("DELETE FROM %s t WHERE %s", table, condition);
+		return psprintf("DELETE FROM %s " ALIAS " WHERE %s", table, condition);
 	for (int i = 0; i < width; i++)
 		targets = psprintf("%s%s%s = %s", targets, i > 0 ? ", " : "", column_of(end, i).name,
 						   query == HTABLE_KEY_SET_NULL ? "NULL" : psprintf("$%d", width + i + 1));
-	return psprintf("UPDATE %s t SET %s WHERE %s", table, targets, condition);
+	return psprintf("UPDATE %s " ALIAS " SET %s WHERE %s", table, targets, condition);
 }
 
 /* ---- execution ---- */
@@ -489,10 +492,10 @@ orphans_sql(const HtableForeignKey *key)
 
 		columns = psprintf("%s%sf.%s", columns, i > 0 ? ", " : "", from.name);
 		filled = psprintf("%sf.%s IS NOT NULL AND ", filled, from.name);
-		matches = psprintf("%s AND %s %s%s", matches, comparison_sql(to), operand_sql("f", from),
+		matches = psprintf("%s AND %s %s%s", matches, comparison_sql(ALIAS, to), operand_sql("f", from),
 						   from.collation != to.collation ? " COLLATE pg_catalog.\"C\"" : "");
 	}
-	return psprintf("SELECT %s FROM %s f WHERE %sNOT EXISTS (SELECT FROM %s t WHERE %s)", columns,
+	return psprintf("SELECT %s FROM %s f WHERE %sNOT EXISTS (SELECT FROM %s " ALIAS " WHERE %s)", columns,
 					htable_key_table_sql(key->from.relid), filled, htable_key_table_sql(key->to.relid), matches);
 }
 

@@ -685,8 +685,11 @@ classify_each(HtableClauseContext *cx, List **rinfos)
 		clauses[i] = classify_one(cx, list_nth(*rinfos, i), false);
 	for (int i = 0; i < n && may_derive; i++)
 	{
-		HtableClause second = classify_one(cx, list_nth(*rinfos, i), true);
+		HtableClause second;
 
+		if (htable_derivation_loses_in_rescans(cx->root, cx->rel, list_nth(*rinfos, i)))
+			continue;
+		second = classify_one(cx, list_nth(*rinfos, i), true);
 		if (second.state == HTABLE_CLAUSE_LOCAL)
 			continue;
 		clauses[list_length(*rinfos)] = second;

@@ -800,6 +800,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	/* Without a join or an index, a larger table would get much the same plan. */
 	if (path->path.param_info == NULL && index == NULL && (info->indexes != NIL || !htable_reads_one_relation(root)))
 		items[HTABLE_PRIVATE_REPLAN_ROWS] = htable_growth_plan_item(info);
+	items[HTABLE_PRIVATE_UNDERIVED] = htable_why_part_is_not_derived(root, rel, clauses, wanted,
+																	 division.conds[HTABLE_TARGET_KEY]);
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs, stops_early);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)

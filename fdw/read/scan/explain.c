@@ -276,30 +276,6 @@ explain_parts(const HtableScanDesc *desc, ExplainState *es)
 		ExplainPropertyText("HBase Distinct", out.data, es);
 }
 
-/* Says why a key part is not computed, if the scan reads the cells from which it is generated. */
-static void
-explain_underived_parts(const HtableScanDesc *desc, ExplainState *es)
-{
-	const HtableMapping *mapping = desc->mapping;
-	Bitmapset  *restricted = htable_pushdown_parts(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS));
-
-	for (int i = 0; i < mapping->nkeys; i++)
-	{
-		const HtableKeyPart *part = &mapping->keys[i];
-		bool		reads_inputs = part->cell_inputs != NIL &&
-			list_difference_int(part->cell_inputs, htable_plan_item(desc, HTABLE_PRIVATE_ATTNOS)) == NIL;
-		const char *obstacle;
-
-		if (!reads_inputs || part->is_derived || bms_is_member(i, restricted))
-			continue;
-		obstacle = htable_derivation_obstacle(mapping, part->column);
-		if (obstacle == NULL)
-			obstacle = psprintf("Key column \"%s\" lacks the option \"derived\".", part->column->name);
-		ExplainPropertyText("No Computed Key", obstacle, es);
-		return;
-	}
-}
-
 /* A scan that seeks from group to group, or that stops at a limit, need not read all of the table. */
 static void
 explain_full_scan(const HtableScanDesc *desc, ExplainState *es)
@@ -321,7 +297,8 @@ explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 	explain_columns(scan, es);
 	explain_as_of(scan, es);
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_SEARCH, NULL, es);
-	explain_underived_parts(&scan->desc, es);
+	if (htable_plan_item(&scan->desc, HTABLE_PRIVATE_UNDERIVED) != NULL)
+		ExplainPropertyText("No Computed Key", strVal(htable_plan_item(&scan->desc, HTABLE_PRIVATE_UNDERIVED)), es);
 	htable_row_marks_explain(&scan->desc, es);
 	ExplainPropertyText("HBase Direction",
 						htable_plan_flag(&scan->desc, HTABLE_PRIVATE_REVERSED)

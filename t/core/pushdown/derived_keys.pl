@@ -91,7 +91,13 @@ is(outcome($db, 'SELECT count(*) FROM event WHERE entity = 7'), 10, '... and one
 declare('bucket', qq{part int OPTIONS ($derived, encoding 'binary') GENERATED ALWAYS AS (owner % 2) STORED, $id,}
 	. q{ owner int OPTIONS (encoding 'binary')});
 $db->do('INSERT INTO bucket (id, owner) SELECT n, n FROM generate_series(1, 3000) AS n');
-$db->do('ANALYZE bucket');
+my $correlated = 'SELECT sum((SELECT id FROM bucket WHERE owner = g)) FROM generate_series(1, 100) AS g';
+foreach my $statistics ('without statistics', 'after ANALYZE')
+{
+	cmp_ok(examined($correlated), '<=', 5 * 3000, "a subquery does not read a bucket for each row $statistics");
+	$db->do('ANALYZE bucket');
+}
+is_found('SELECT sum((SELECT count(*) FROM twit WHERE usr = name)) FROM friend', 100, 100, 'but it uses a long hash');
 like(plan_of($db, 'SELECT * FROM bucket WHERE owner = 7'), qr/HBase Rows: 1\n/,
 	'HBase keeps back the rows of other values with the same part');
 unlike(plan_of($db, 'SELECT * FROM generate_series(1, 50) AS g JOIN bucket ON owner = g'), qr/Computed Key/,
@@ -111,11 +117,16 @@ my $changed = q{SELECT id FROM person WHERE mail = 'new'};
 is(outcome($db, $changed), 1, 'without the option, a row is found by its changed cell');
 like(plan_of($db, $changed), qr/No Computed Key: Key column "hash" lacks the option "derived"/,
 	'... and EXPLAIN VERBOSE names the option');
+unlike(plan_of($db, 'SELECT mail FROM person'), qr/No Computed Key/, '... only for a search');
+$db->do(q{ALTER FOREIGN TABLE person OPTIONS (ADD full_scan 'error')});
+like(messages_of($db, $changed), qr/full scan.*lacks the option "derived"/s, '... as does the refusal of a full scan');
+$db->do('ALTER FOREIGN TABLE person OPTIONS (DROP full_scan)');
 is(state_of($db, q{ALTER TABLE person ALTER hash OPTIONS (ADD derived 'true')}), '23514',
 	'ALTER TABLE refuses the option for such a row');
 $db->do(q{ALTER FOREIGN TABLE person ALTER hash OPTIONS (ADD derived 'true')});
 is(outcome($db, $changed), q{}, 'a user who vouches for it all the same misses the row');
-is(state_of($db, 'ALTER TABLE person ALTER hash OPTIONS (DROP derived)'), q{}, '... and can drop the option');
+is(state_of($db, q{ALTER TABLE person ALTER hash OPTIONS (SET derived 'off')}), q{}, '... and can turn the option off');
+is(state_of($db, 'ALTER TABLE person ALTER hash OPTIONS (DROP derived)'), q{}, '... or drop it');
 is(outcome($db, $changed), 1, '... to find it again');
 
 my $exclusive = $t->table('exclusive');
@@ -128,6 +139,18 @@ $db->do('ALTER TABLE contact ADD FOREIGN KEY (mail) REFERENCES address');
 $t->htool(HTableTest::put($exclusive, md5_hex('old') . pack('N', 1), 'f', 'mail', 'new'));
 is(outcome($db, q{SELECT id FROM contact WHERE mail = 'new'}), q{}, 'where a search misses a row');
 is(state_of($db, q{DELETE FROM address WHERE mail = 'new'}), '23503', '... its foreign key still finds it');
+
+$db->do(<<~'END');
+	CREATE TABLE team (id int PRIMARY KEY);
+	CREATE TABLE member (team int REFERENCES team ON DELETE CASCADE, name text);
+	CREATE FUNCTION forget() RETURNS trigger LANGUAGE plpgsql
+		AS 'BEGIN DELETE FROM twit WHERE usr = OLD.name; RETURN OLD; END';
+	CREATE TRIGGER forget BEFORE DELETE ON member FOR EACH ROW EXECUTE FUNCTION forget();
+	INSERT INTO team VALUES (1);
+	INSERT INTO member VALUES (1, 'user9');
+	ALTER FOREIGN TABLE twit OPTIONS (ADD full_scan 'error');
+	END
+is(state_of($db, 'DELETE FROM team'), q{}, 'a trigger that a cascade fires reads only its keys');
 
 # ---- where the option cannot apply ----
 
@@ -142,11 +165,28 @@ foreach my $input (sort keys %obstacles)
 	my $name = 'ignored' . ++$tables;
 	like(declare($name, "hash text OPTIONS ($derived, length '32') GENERATED ALWAYS AS (md5(v::text)) STORED, $input"),
 		qr/WARNING:  option "derived" cannot apply.*$obstacles{$input}/s, "the option is rejected for $input");
-	like(plan_of($db, "SELECT v FROM $name"), qr/No Computed Key: .*$obstacles{$input}/, '... as EXPLAIN says');
+	like(plan_of($db, "SELECT FROM $name WHERE v IS NOT NULL"), qr/No Computed Key: .*$obstacles{$input}/, '... as EXPLAIN says');
 }
 like(declare('plain', "k text OPTIONS ($derived)"), qr/is not a stored generated column/,
 	'the option is rejected for a plain key column');
 like(declare('versions', "k text OPTIONS ($derived) GENERATED ALWAYS AS (md5(v)) STORED, v text",
 	q{, shape 'versions'}), qr/Only in shape "row"/, '... and for a table of versions');
+declare('cast_bytes', "hash text OPTIONS ($derived) GENERATED ALWAYS AS (md5(v::text)) STORED, v bytea");
+like(plan_of($db, q{SELECT FROM cast_bytes WHERE v = 'a'}), qr/No Computed Key: The expression .* has a cast/,
+	'EXPLAIN names an expression that a scan does not run');
+
+my $database = 'tap_derived_keys_latin1';
+$db->do($_) for "DROP DATABASE IF EXISTS $database",
+	"CREATE DATABASE $database TEMPLATE template0 ENCODING latin1 LOCALE 'C'";
+my $latin1 = $t->connect(database => $database);
+$latin1->do('CREATE EXTENSION htable_fdw');
+$t->make_server($latin1, 'hbase');
+$t->htool(HTableTest::put($table, 'latin1#' . md5_hex("jos\xC3\xA9"), 'f', 'v', "jos\xC3\xA9"));
+like(messages_of($latin1, "CREATE FOREIGN TABLE t (hash text OPTIONS ($derived) GENERATED ALWAYS AS (md5(v)) STORED,"
+	. " v text) SERVER hbase OPTIONS (table_name '$table', family 'f', key_prefix 'latin1#')"),
+	qr/has other bytes than in HBase/, 'the option is rejected for text in a database that is not UTF8');
+is(outcome($latin1, q{SELECT count(*) FROM t WHERE v = U&'jos\00E9'}), 1, '... so that the hash of UTF-8 hides no row');
+$latin1->disconnect;
+$db->do("DROP DATABASE $database");
 
 done_testing();
