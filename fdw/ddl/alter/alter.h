@@ -38,7 +38,7 @@ typedef struct HtableMigration
 	/* True for ALTER FOREIGN TABLE, which may leave existing rows without a column's default or generated value. */
 	bool		may_skip_backfill;
 	Bitmapset  *redeclared;		/* Numbers of the columns whose options the statement sets. */
-	Bitmapset  *to_verify;		/* The same, without those for which a redeclaration sets only "on_bad_value". */
+	Bitmapset  *to_verify;		/* The same, without those whose new options make no row wrong. */
 	Bitmapset  *resized_keys;	/* Numbers of the key columns whose new types have cost them the option "length". */
 
 	/* Column types before the statement, indexed by attnum - 1; InvalidOid for added and dropped columns. */
@@ -313,6 +313,9 @@ extern void htable_warn_of_subscribed_partitions(const char *subscription);
 
 /* Verifies the rows against the options that the statement has changed.  Errors: 23502, 23514, those of decoding. */
 extern void htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *stmt);
+
+/* May NULL in the column contradict a constraint that the planner trusts? */
+extern bool htable_null_may_violate_constraint(const HtableMigration *migration, AttrNumber attnum);
 
 /* ---- alter_indexes.c ---- */
 

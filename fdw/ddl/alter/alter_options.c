@@ -43,12 +43,38 @@ may_have_new_family(const HtableMigration *migration, const HtableMapping *mappi
 	return false;
 }
 
+bool
+htable_null_may_violate_constraint(const HtableMigration *migration, AttrNumber attnum)
+{
+	const TupleConstr *constraints = RelationGetDescr(migration->rel)->constr;
+	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
+	bool		has_conditions = migration->rel->rd_rel->relispartition ||
+		(constraints != NULL && constraints->num_check > 0);
+
+	return att->attnotnull || get_typtype(att->atttypid) == TYPTYPE_DOMAIN || has_conditions;
+}
+
+/* Could a bad value contradict a constraint if it were read as NULL? */
+static bool
+has_constrained_cell(const HtableMigration *migration, const HtableMapping *mapping)
+{
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column != NULL && column->kind != HTABLE_COLUMN_KEY && htable_null_may_violate_constraint(migration, i + 1))
+			return true;
+	}
+	return false;
+}
+
 /* Returns the parts to verify.  Table options not listed here change neither the set of rows nor their values. */
 static VerificationScope
 find_what_needs_verification(const HtableMigration *migration, const HtableMapping *mapping, const AlterTableStmt *stmt)
 {
-	/* The options for bad data make no row wrong, so they need no notice.  ALTER TABLE promises readable rows. */
-	bool		bad_values = !migration->redeclares && htable_statement_sets_named_option(stmt, "on_bad_value");
+	/* Without constraints, the options for bad data make no row wrong.  But ALTER TABLE promises readable rows. */
+	bool		bad_values = htable_statement_sets_named_option(stmt, "on_bad_value") &&
+		(!migration->redeclares || has_constrained_cell(migration, mapping));
 	bool		bad_keys = !migration->redeclares && htable_statement_sets_named_option(stmt, "on_bad_key");
 	bool		all = bad_values ||
 		htable_statement_sets_named_option(stmt, "table_name, snapshot, family, extra_families, key_prefix, shape, "

@@ -50,7 +50,7 @@ is_integer(const HtableEvidence *evidence)
 	return evidence->class.type == RC_VALUE_INT32 || evidence->class.type == RC_VALUE_INT64;
 }
 
-/* Does every sampled row have a value in the column whose text in SQL is known here? */
+/* Does every row that was sampled with all families have a value in the column whose text in SQL is known here? */
 static bool
 may_be_source(const HtableSample *sample, const HtableEvidence *evidence)
 {
@@ -58,7 +58,7 @@ may_be_source(const HtableSample *sample, const HtableEvidence *evidence)
 	bool		is_spelled_as_stored = class->type == RC_VALUE_UNKNOWN || class->type == RC_VALUE_UUID ||
 		is_integer(evidence);
 
-	if (evidence->values != sample->key.values || evidence->max_length > MAX_SOURCE_BYTES || class->null != NULL)
+	if (evidence->values != sample->rows || evidence->max_length > MAX_SOURCE_BYTES || class->null != NULL)
 		return false;
 	return evidence->text ? is_spelled_as_stored : is_integer(evidence) && class->form == RC_FORM_BINARY;
 }
@@ -214,8 +214,8 @@ try_reversal(const Source *source)
 }
 
 /*
- * Tests for the reversal of a number that is padded with zeros.  The widest that fits is the writer's.  Java's format
- * does not cut a longer number, as lpad alone would.
+ * Tests for the reversal of a number that is padded with zeros, and returns the widest that fits.  Java's format does
+ * not cut a longer number, as lpad alone would.
  */
 static HtableDerivedHead *
 try_padded_reversal(const Source *source)
@@ -264,6 +264,17 @@ try_pair(const HtableSample *sample, const Source *one, const Source *other)
 	return head;
 }
 
+static bool
+is_followed_by_digit(const HtableDerivedHead *head)
+{
+	for (const rc_bytes *rest = head->rests.seen; rest < head->rests.seen + head->rests.values; rest++)
+	{
+		if (rest->len > 0 && isdigit(rest->data[0]))
+			return true;
+	}
+	return false;
+}
+
 static HtableDerivedHead *
 try_single(const HtableSample *sample, const Source *source)
 {
@@ -276,9 +287,11 @@ try_single(const HtableSample *sample, const Source *source)
 	padded = is_integer(&source->first->evidence) ? try_padded_reversal(source) : NULL;
 
 	/* Padding that lengthens no sampled value has no evidence. */
-	if (head == NULL || (padded != NULL && padded->values.min_length > head->values.min_length))
-		return padded;
-	return head;
+	if (padded == NULL || (head != NULL && padded->values.min_length == head->values.min_length))
+		return head;
+
+	/* If a number follows, some of the zeros may be its own, and a wrong width would hide later rows. */
+	return is_followed_by_digit(padded) ? NULL : padded;
 }
 
 HtableDerivedHead *

@@ -19,6 +19,12 @@
 /* Candidate delimiters of a composite row key, in the order tried.  Those that also occur inside values come last. */
 static const uint8 delimiters[] = {0x00, 0x01, 0x02, 0x1F, '#', '|', '^', '~', ';', ',', '\t', '_', ':', '/', '-'};
 
+/*
+ * Bytes between a time and an end of the key: a salt, integers or a UUID.  At other offsets, the bytes of two small
+ * numbers too often look like a time.
+ */
+static const Size widths_beside_time[] = {0, 1, 2, 4, 8, 12, UUID_LEN};
+
 typedef struct SuggestedPart
 {
 	HtableGuess guess;
@@ -154,26 +160,30 @@ cut_at_delimiter(const HtableEvidence *keys, uint8 delimiter)
 	return parts;
 }
 
-/* Returns the values without their last `length` bytes. */
-static HtableEvidence
-without_end(const HtableEvidence *values, Size length)
+/* A place in each of several values. */
+typedef struct Place
 {
-	HtableEvidence heads = {0};
+	Size		offset;
+	bool		is_from_end;
+} Place;
+
+static const Place value_start = {0};
+static const Place value_end = {0,.is_from_end = true};
+
+/* Returns the bytes of each value between two places. */
+static HtableEvidence
+bytes_between(const HtableEvidence *values, Place from, Place to)
+{
+	HtableEvidence slices = {0};
 
 	for (const rc_bytes *value = values->seen; value < values->seen + values->values; value++)
-		htable_evidence_add(&heads, (rc_bytes) {value->data, value->len - length});
-	return heads;
-}
+	{
+		Size		start = from.is_from_end ? value->len - from.offset : from.offset;
+		Size		end = to.is_from_end ? value->len - to.offset : to.offset;
 
-/* Returns `length` bytes of each value, which end `distance` bytes before its end. */
-static HtableEvidence
-bytes_near_end(const HtableEvidence *values, Size length, Size distance)
-{
-	HtableEvidence ends = {0};
-
-	for (const rc_bytes *value = values->seen; value < values->seen + values->values; value++)
-		htable_evidence_add(&ends, (rc_bytes) {value->data + value->len - distance - length, length});
-	return ends;
+		htable_evidence_add(&slices, (rc_bytes) {value->data + start, end - start});
+	}
+	return slices;
 }
 
 /* Returns the parts of the bytes in front of a time: text that ends with a delimiter, or one part of fixed width. */
@@ -184,8 +194,9 @@ cut_head(HtableEvidence *heads)
 
 	if (heads->min_length > 1)
 	{
-		HtableEvidence texts = without_end(heads, 1);
-		HtableEvidence ends = bytes_near_end(heads, 1, 0);
+		Place		last_byte = {1,.is_from_end = true};
+		HtableEvidence texts = bytes_between(heads, value_start, last_byte);
+		HtableEvidence ends = bytes_between(heads, last_byte, value_end);
 		uint8		end = ends.seen[0].data[0];
 		bool		is_delimited = memchr(delimiters, end, sizeof(delimiters)) != NULL;
 		List	   *parts;
@@ -207,11 +218,25 @@ cut_head(HtableEvidence *heads)
 	return list_make1(part);
 }
 
-/* Cuts the keys around a long that `distance` bytes follow, such as a random number that keeps them unique. */
-static List *
-cut_around_long(const HtableEvidence *keys, Size distance)
+/* Four zero bytes begin a small long, whose other half and the next four bytes can look like a time. */
+static bool
+all_end_with_zero_integer(const HtableEvidence *values)
 {
-	HtableEvidence longs = bytes_near_end(keys, sizeof(int64), distance);
+	static const uint8 zeros[sizeof(int32)] = {0};
+
+	for (const rc_bytes *value = values->seen; value < values->seen + values->values; value++)
+	{
+		if (value->len < sizeof(zeros) || memcmp(value->data + value->len - sizeof(zeros), zeros, sizeof(zeros)) != 0)
+			return false;
+	}
+	return true;
+}
+
+/* Cuts the keys around a long between two places.  What follows it may be a random number that keeps them unique. */
+static List *
+cut_around_long(const HtableEvidence *keys, Place from, Place to)
+{
+	HtableEvidence longs = bytes_between(keys, from, to);
 	SuggestedPart *part = suggest_long(&longs);
 	HtableEvidence heads;
 	HtableEvidence tails;
@@ -219,14 +244,12 @@ cut_around_long(const HtableEvidence *keys, Size distance)
 
 	if (part == NULL)
 		return NIL;
-	heads = without_end(keys, sizeof(int64) + distance);
-	if (heads.max_length > 0 && (parts = cut_head(&heads)) == NIL)
+	heads = bytes_between(keys, value_start, from);
+	if (all_end_with_zero_integer(&heads) || (heads.max_length > 0 && (parts = cut_head(&heads)) == NIL))
 		return NIL;
 	parts = lappend(parts, part);
-	if (distance == 0)
-		return parts;
-	tails = bytes_near_end(keys, distance, 0);
-	return lappend(parts, suggest_part(&tails));
+	tails = bytes_between(keys, to, value_end);
+	return tails.max_length == 0 ? parts : lappend(parts, suggest_part(&tails));
 }
 
 static List *
@@ -239,11 +262,14 @@ cut_keys(const HtableEvidence *keys)
 		if (list_length(parts) > 1)
 			return parts;
 	}
-	/* What follows a time is at most a UUID. */
-	for (Size distance = 0; distance <= UUID_LEN && distance + sizeof(int64) <= keys->min_length; distance++)
+	for (int i = 0; i < lengthof(widths_beside_time) && widths_beside_time[i] + sizeof(int64) <= keys->min_length; i++)
 	{
-		List	   *parts = cut_around_long(keys, distance);
+		Size		near = widths_beside_time[i];
+		Size		far = near + sizeof(int64);
+		List	   *parts = cut_around_long(keys, (Place) {far,.is_from_end = true}, (Place) {near,.is_from_end = true});
 
+		if (parts == NIL && keys->min_length < keys->max_length)
+			parts = cut_around_long(keys, (Place) {near}, (Place) {far});
 		if (parts != NIL)
 			return parts;
 	}
@@ -315,6 +341,7 @@ suggest_parts(const HtableDeclaration *declaration)
 	const HtableEvidence *keys = &sample->key;
 	bool		is_one_value = keys->class.type != RC_VALUE_UNKNOWN || keys->declined.type != RC_VALUE_UNKNOWN;
 	HtableDerivedHead *head;
+	SuggestedPart *whole;
 	List	   *parts;
 
 	/* The numbers in encoding "postgres" resemble Java's, but have other values. */
@@ -322,9 +349,14 @@ suggest_parts(const HtableDeclaration *declaration)
 		return NIL;
 	head = htable_find_derived_head(declaration);
 	parts = head != NULL ? cut_behind_derived_head(head) : NIL;
-	if (parts != NIL || is_one_value)
+	if (parts != NIL)
 		return parts;
-	parts = cut_keys(keys);
+
+	/* The import itself declares no key as a reversed time. */
+	whole = suggest_long(keys);
+	if (whole != NULL && keys->class.type == RC_VALUE_UNKNOWN)
+		return list_make1(whole);
+	parts = is_one_value ? NIL : cut_keys(keys);
 	return list_length(parts) > 1 ? parts : NIL;
 }
 

@@ -498,7 +498,8 @@ skip_view(Declarer *declarer, const char *name)
 
 		if (sql == NULL)
 			return;
-		target = psprintf("this foreign table, which also shows the rows outside the view:\n%s;", sql);
+		target = psprintf("this foreign table, which also shows the rows outside the view:\n%s;\n"
+						  "If another view adds other key columns, give it the option on_bad_key 'skip'.", sql);
 	}
 	ereport(NOTICE,
 			(errmsg("skipped %s: a foreign table cannot have its condition", declarer->what),

@@ -127,6 +127,11 @@ for my $change (q{OPTIONS (ADD on_bad_value 'null', ADD salt_buckets '4')},
 {
 	like(said($checked, "ALTER FOREIGN TABLE t $change"), qr/not verified/, "rows can become wrong by $change");
 }
+for my $constraint ('NOT NULL', 'CHECK (n IS NOT NULL)')
+{
+	like(said(table("$key, n int $constraint"), "ALTER FOREIGN TABLE t $_ OPTIONS (ADD on_bad_value 'null')"),
+		qr/not verified/, "... and by a NULL for a bad value beside $constraint") for q{}, 'ALTER n';
+}
 like(said($checked, q{ALTER TABLE t ALTER n OPTIONS (ADD on_bad_value 'error')}), qr/^ERROR/,
 	'ALTER TABLE still verifies that the rows can be read');
 

@@ -66,6 +66,10 @@ my @designs = (
 	[ 'text and a reversed time in text', sub { "u$_[0]_" . (LONG_MAX - $_[1]) }, "key1_part = 'u12' AND key2 $since" ],
 	[ 'text and a time of 14 digits', sub { "u$_[0]_" . compact_time($_[1]) . '_x' },
 		"key1_part = 'u12' AND key2 $since" ],
+	[ 'a salt, a time and text', sub { chr($_[0]) . long($_[1]) . "u$_[0]" }, "key1_part = '\\x0c' AND key2 $since" ],
+	[ 'a time, a long and an integer', sub { long($_[1]) . long(300 + $_[0]) . pack 'N', 1 },
+		"key1_part IN ('2026-01-04 00:00:12.012+00', '2026-01-05 00:00:12.012+00')" ],
+	[ 'only a reversed time', sub { long(LONG_MAX - $_[1]) }, q{key1_part >= '2026-01-05 00:00:19+00'} ],
 	[ 'an MD5 and a negated time', sub { md5("user$_[0]") . long(-$_[1]) },
 		q{"user" = 'user12' AND key2 <= -} . (JANUARY + 3 * 86_400_000) ],
 	[ 'the MD5 of two cells, a time and random bytes', sub { md5("person-user$_[0]") . long($_[1]) . md5($_[1]) },
@@ -102,6 +106,15 @@ is(suggestion(imported(sub { long($_[0]) . long($_[0] == 7 ? $_[1] - JANUARY : $
 	'nor a key that holds a time only in most rows');
 unlike(imported(sub { md5($_[0] == 7 ? 'renamed' : "user$_[0]") . long($_[1]) }), qr/derived/,
 	'a part is not derived if one sampled row contradicts that');
+for my $integers (
+	sub { long(100_000 + $_[0]) . pack 'N', $_[1] / 1000 },
+	sub { long(300 + $_[0]) . pack 'N', $_[1] / 1000 },
+	sub { long($_[0]) . pack('N', 1) . long(($_[1] - JANUARY) / 1000) })
+{
+	is(suggestion(imported($integers)), undef, 'no time is found across two integers');
+}
+unlike(imported(sub { reverse(sprintf '%08d', $_[0] * 7) . sprintf '%06d', ($_[1] - JANUARY) / 86_400_000 }),
+	qr/derived/, 'a part is not derived if its padding may belong to the next number');
 unlike(imported(sub { $_[0] % 10 . "_$_[1]" }), qr/derived/, 'a single digit is not its own reversal');
 
 # ---- hints for a time that is declared in another way than it is stored ----
