@@ -57,6 +57,7 @@ sub crash_in
 	$pg->run("ALTER SERVER hbase OPTIONS (ADD hosts '@{[ $gate->hosts ]}')");
 	$gate->run($db, call_of($sql), sub {
 		return if $_[3] !~ /landed/ || $writes-- > 0;
+		$gate->await_answers;
 		$pg->crash($db->{pg_pid}) if kill 0 => $db->{pg_pid};
 		return 'request';
 	});

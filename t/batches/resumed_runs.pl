@@ -106,6 +106,7 @@ is(outcome($caller, call_of($purge)) . ' ' . counts() . runs(), '101 1,1400', 'a
 sub through_gate { return ($gate->run($pg->db, $_[0], $_[1] // sub { }))[0] }
 
 # Crashes the server at the first write that contains 'cut here', of which the request or the answer is lost.
+# Earlier writes end first, since one that HBase applies after the restart looks like another program's.
 sub crash_in
 {
 	my ($sql, $lost, $role) = @_;
@@ -115,6 +116,7 @@ sub crash_in
 	$gate->run($db, call_of($sql), sub {
 		return if $_[3] !~ /cut here/ && !$cuts;
 		return 'answer' if !$cuts++ && $lost eq 'answer';
+		$gate->await_answers;
 		$pg->crash($db->{pg_pid}) if kill 0 => $db->{pg_pid};
 		return 'request';
 	});

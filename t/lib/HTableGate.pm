@@ -5,6 +5,7 @@
 #	$gate->hosts						the value of the server option "hosts" that leads through the proxy
 #	$gate->run($db, $sql, $decide)		runs a statement, and returns its SQLSTATE and its error text
 #	$gate->watch(@methods)				holds the RPCs of these methods instead
+#	$gate->await_answers				in $decide, waits until HBase has answered all requests that were passed on
 #	$gate->deliver_lost_request			passes the last lost request on after all, and waits for its response
 #	$gate->stop_listening($port)		refuses connections, as a dead server does
 #
@@ -72,6 +73,16 @@ sub when_quiet { my ($self) = @_; return $self->{when_quiet} && $self->{when_qui
 
 # Returns how many calls of a method the last statement has made.
 sub calls { return $_[0]{counts}{ $_[1] } // 0 }
+
+sub await_answers
+{
+	my ($self) = @_;
+	while (my ($link) = grep { $_->{unanswered} > 0 } values %{ $self->{links} })
+	{
+		$self->_receive($link->{server});
+	}
+	return;
+}
 
 sub deliver_lost_request
 {
