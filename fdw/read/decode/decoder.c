@@ -106,6 +106,34 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 	return decoder;
 }
 
+static void
+ignore_bad_values_if_unread(HtableDecoder *decoder, HtableWanted *wanted, const List *unread)
+{
+	HtableColumn *column = wanted->column;
+
+	if (list_member_int(linitial(unread), column->attnum))
+		wanted->index = -1;
+	else if (list_member_int(lsecond(unread), column->attnum))
+	{
+		/* Filters and other decoders use the mapping's column, which must not change. */
+		wanted->column = palloc_object(HtableColumn);
+		*wanted->column = *column;
+		wanted->column->on_bad = HTABLE_ON_BAD_NULL;
+		decoder->unread = bms_add_member(decoder->unread, column->attnum);
+		decoder->unix_times = list_delete_ptr(decoder->unix_times, column);
+	}
+}
+
+/* The columns stay in the decoder, since they also decide which cells are fetched, and which ones a lock covers. */
+void
+htable_decoder_ignore_bad_values(HtableDecoder *decoder, const List *unread)
+{
+	for (int i = 0; i < decoder->nwanted; i++)
+		ignore_bad_values_if_unread(decoder, &decoder->wanted[i], unread);
+	for (int i = 0; i < decoder->nmaps; i++)
+		ignore_bad_values_if_unread(decoder, &decoder->maps[i], unread);
+}
+
 /* ---- rows ---- */
 
 void

@@ -42,6 +42,7 @@ typedef struct HtableDecoder
 	bool		want_timestamp;
 	bool		want_as_of;
 	List	   *unix_times;		/* Decoded columns that count seconds, milliseconds or microseconds since 1970. */
+	Bitmapset  *unread;			/* Only error messages may show these columns, so their bad values do not count. */
 	Bitmapset  *unreadable;		/* Errors must not show the values of these columns. */
 	bool		withholds_key;	/* Errors must not show the row key. */
 
@@ -50,6 +51,7 @@ typedef struct HtableDecoder
 	const HtableTest *cell_test;	/* In shape cells, only the cells that pass this test become rows. */
 	struct HtableTargetRel *target; /* If the statement changes rows: the cells to save in `store`. */
 	struct HtableRowStore *store;
+	bool		suggests_repair;	/* The statement changes rows, so errors say how to repair a bad value. */
 
 	/* Optional callback for each value or key that does not decode. `bad` is NULL for the members of a map. */
 	void		(*note_bad) (void *arg, const HtableColumn *column, const HtableBadValue *bad);
@@ -92,6 +94,12 @@ typedef struct HtableDecoder
 /* Makes a decoder of the columns `attnos`.  It also validates the key parts that key_conds refer to. */
 extern HtableDecoder *htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds);
 
+/*
+ * Lets bad values pass in the columns that a statement does not read; `unread` is from htable_unread_columns.  The
+ * columns of its first list are then always NULL, and those of the second only if their value is bad.
+ */
+extern void htable_decoder_ignore_bad_values(HtableDecoder *decoder, const List *unread);
+
 /* Returns the key parts that are decoded under these conditions, even if the query does not show them. */
 extern Bitmapset *htable_key_parts_to_validate(const HtableMapping *mapping, List *key_conds);
 
@@ -130,7 +138,7 @@ extern void htable_report_misread_time(HtableDecoder *decoder, int elevel);
 
 /*
  * Adds a hint to the decoding error that is being reported, if the bytes suggest another type or encoding for the
- * column.
+ * column, or if the decoder suggests repairs.
  */
 extern void htable_add_column_declaration_hint(const HtableDecoder *decoder);
 

@@ -46,6 +46,8 @@ htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell)
 static void
 count_bad_value(HtableDecoder *decoder, const HtableColumn *column, const HtableBadValue *bad)
 {
+	if (bms_is_member(column->attnum, decoder->unread))
+		return;
 	decoder->bad_values++;
 	if (decoder->note_bad != NULL)
 		decoder->note_bad(decoder->note_arg, column, bad);
@@ -209,13 +211,15 @@ newest_timestamp(const rc_row *row)
 static void
 decode_map(HtableDecoder *decoder, const HtableWanted *map, TupleTableSlot *slot)
 {
-	int64		bad = decoder->bad_values;
+	int64		bad = 0;
 
+	if (map->index < 0)
+		return;
 	decoder->decoding = map->column;
-	slot->tts_isnull[map->index] = !htable_map_decode(map->column, decoder->row,
-													  &slot->tts_values[map->index],
-													  &decoder->bad_values);
-	if (decoder->note_bad != NULL && decoder->bad_values > bad)
+	slot->tts_isnull[map->index] = !htable_map_decode(map->column, decoder->row, &slot->tts_values[map->index], &bad);
+	if (bad > 0 && !bms_is_member(map->column->attnum, decoder->unread))
+		decoder->bad_values += bad;
+	if (decoder->note_bad != NULL && bad > 0)
 		decoder->note_bad(decoder->note_arg, map->column, NULL);
 	decoder->decoding = NULL;
 }

@@ -130,6 +130,17 @@ add_hint_for_phoenix_key(const HtableDecoder *decoder, const HtableColumn *colum
 				"omits the rows that lack it.");
 }
 
+static void
+add_hint_suggesting_repair(const HtableColumn *column)
+{
+	if (column->kind == HTABLE_COLUMN_MAP)
+		errhint("Give column \"%s\" the option on_bad_value 'null', and then set or remove the bad member.",
+				column->name);
+	else
+		errhint("Repair the cell by an UPDATE that sets column \"%s\" without reading it. If a trigger or the "
+				"statement must read it, give the column the option on_bad_value 'null'.", column->name);
+}
+
 void
 htable_add_column_declaration_hint(const HtableDecoder *decoder)
 {
@@ -140,6 +151,11 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 		(column->kind == HTABLE_COLUMN_KEY ? decoder->withholds_key :
 		 bms_is_member(column->attnum, decoder->unreadable)))
 		return;
+	if (decoder->suggests_repair && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP))
+	{
+		add_hint_suggesting_repair(column);
+		return;
+	}
 	/* A more specific hint below replaces this one.  Without its format, a Unix time is no time. */
 	if (column->codec != NULL && column->codec->format != NULL && column->codec->encoding == HTABLE_ENCODING_TEXT)
 		errhint("To read other spellings, use ALTER COLUMN ... OPTIONS (DROP format)%s. Type text then reads any text.",

@@ -780,6 +780,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 					!(stops_early && lookup != NULL && lookup->early_stop == HTABLE_STOP_AT_MATCH));
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && (path->path.pathkeys != NIL || is_distinct));
 	items[HTABLE_PRIVATE_TARGET] = target;
+	items[HTABLE_PRIVATE_UNREAD] = target != NIL ? htable_unread_columns(root, rel, info->mapping) : NIL;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
 	items[HTABLE_PRIVATE_SHORT] = makeInteger(division.rows_read <= HTABLE_SHORT_READ ? (int) division.rows_read : 0);
 	items[HTABLE_PRIVATE_ROW_BYTES] = makeInteger((int) Min(PG_INT32_MAX, row_bytes));

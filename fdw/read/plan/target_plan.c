@@ -97,18 +97,26 @@ target_expressions(PlannerInfo *root)
 	return targets;
 }
 
-Bitmapset *
-htable_target_words(PlannerInfo *root, Index top)
+static Bitmapset *
+words_except_returning(PlannerInfo *root, Index top)
 {
 	Query	   *query = root->parse;
 	Bitmapset  *offsets = NULL;
 	ListCell   *lc;
 
 	pull_varattnos((Node *) query->jointree, top, &offsets);
-	pull_varattnos((Node *) query->returningList, top, &offsets);
 	foreach(lc, query->withCheckOptions)
 		pull_varattnos(lfirst_node(WithCheckOption, lc)->qual, top, &offsets);
 	pull_varattnos((Node *) target_expressions(root), top, &offsets);
+	return offsets;
+}
+
+Bitmapset *
+htable_target_words(PlannerInfo *root, Index top)
+{
+	Bitmapset  *offsets = words_except_returning(root, top);
+
+	pull_varattnos((Node *) root->parse->returningList, top, &offsets);
 	return offsets;
 }
 
@@ -474,6 +482,123 @@ htable_target_columns_of_delete(List *planned, const HtableMapping *mapping)
 			read = bms_add_member(read, i + 1);
 	}
 	return read;
+}
+
+/* ---- values that nothing reads ---- */
+
+/*
+ * Returns the columns of a new row that its constraints, generated columns and partition bound read.  A generated
+ * column counts itself: SET DEFAULT may write its old value back, and an upsert may compare that with a new one.
+ */
+static Bitmapset *
+read_of_new_row(Relation rel)
+{
+	TupleDesc	desc = RelationGetDescr(rel);
+	Bitmapset  *offsets = NULL;
+	Bitmapset  *read = NULL;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (TupleDescAttr(desc, i)->attnotnull || TupleDescAttr(desc, i)->attgenerated != '\0')
+			read = bms_add_member(read, i + 1);
+	}
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
+		pull_varattnos(stringToNode(desc->constr->check[i].ccbin), 1, &offsets);
+	for (int i = 0; desc->constr != NULL && i < desc->constr->num_defval; i++)
+		pull_varattnos(stringToNode(desc->constr->defval[i].adbin), 1, &offsets);
+	pull_varattnos((Node *) RelationGetPartitionQual(rel), 1, &offsets);
+	return htable_target_translate(offsets, RelationGetRelid(rel), RelationGetRelid(rel), desc->natts, read);
+}
+
+/* Only columns that show the values of cells qualify.  The others identify the row, or are made of timestamps. */
+static List *
+unread_columns_except(const HtableMapping *mapping, const Bitmapset *read, const Bitmapset *shown_in_errors)
+{
+	List	   *skipped = NIL;
+	List	   *shown = NIL;
+
+	for (int attnum = 1; attnum <= mapping->natts; attnum++)
+	{
+		const HtableColumn *column = htable_mapping_column(mapping, attnum);
+		bool		shows_values = column != NULL && (has_cells(column) || column->kind == HTABLE_COLUMN_VALUE);
+
+		if (!shows_values || bms_is_member(attnum, read))
+			continue;
+		if (bms_is_member(attnum, shown_in_errors))
+			shown = lappend_int(shown, attnum);
+		else
+			skipped = lappend_int(skipped, attnum);
+	}
+	return list_make2(skipped, shown);
+}
+
+List *
+htable_unread_columns_of_update(Relation rel, const HtableMapping *mapping, const HtableUpdateColumns *update)
+{
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	bool		has_constraints = constr != NULL && (constr->has_not_null || constr->num_check > 0);
+	bool		may_reject_row = has_constraints || rel->rd_rel->relispartition || update->has_check_options;
+	Bitmapset  *kept = bms_difference(bms_add_range(NULL, 1, mapping->natts), update->assigned);
+	Bitmapset  *written = with_generated(rel, bms_copy(update->assigned));
+	Bitmapset  *read = bms_intersect(bms_union(read_of_new_row(rel), update->returned), kept);
+
+	read = bms_add_members(read, update->read);
+	read = bms_join(read, htable_columns_read_by_triggers(rel, mapping, TRIGGER_TYPE_UPDATE, written));
+	for (int attnum = -1; (attnum = bms_next_member(update->assigned, attnum)) >= 0;)
+	{
+		const HtableColumn *column = htable_mapping_column(mapping, attnum);
+
+		/* A map is written only if it differs from the old one. */
+		if (column != NULL && column->kind == HTABLE_COLUMN_MAP)
+			read = bms_add_member(read, attnum);
+	}
+	return unread_columns_except(mapping, read, may_reject_row ? kept : NULL);
+}
+
+/* `read` has the columns that the clauses of the scan read. */
+static List *
+unread_columns_of_change(PlannerInfo *root, Relation rel, const HtableMapping *mapping, Bitmapset *read)
+{
+	const Query *query = root->parse;
+	Index		top = query->resultRelation;
+	Oid			top_relid = planner_rt_fetch(top, root)->relid;
+	Bitmapset  *words = bms_join(words_except_returning(root, top), read_laterally(root, top));
+	Bitmapset  *returned = NULL;
+	HtableUpdateColumns update = {.has_check_options = query->withCheckOptions != NIL};
+
+	pull_varattnos((Node *) query->returningList, top, &returned);
+	if (query->commandType == CMD_DELETE || compat_references_returning_old((Node *) query->returningList, NULL))
+		words = bms_add_members(words, returned);
+	read = htable_target_translate(words, top_relid, mapping->relid, mapping->natts, read);
+	if (query->commandType == CMD_DELETE)
+	{
+		read = bms_join(read, htable_columns_read_by_triggers(rel, mapping, TRIGGER_TYPE_DELETE, NULL));
+		return unread_columns_except(mapping, read, NULL);
+	}
+	update.read = read;
+	update.returned = htable_target_translate(returned, top_relid, mapping->relid, mapping->natts, NULL);
+	update.assigned = named_columns(root, rel, top_relid);
+	return htable_unread_columns_of_update(rel, mapping, &update);
+}
+
+List *
+htable_unread_columns(PlannerInfo *root, const RelOptInfo *scanned, const HtableMapping *mapping)
+{
+	bool		is_locked = htable_target_is_locked(root, scanned->relid);
+	Bitmapset  *offsets = read_by_clauses(root, scanned->relid);
+	Bitmapset  *read;
+	Relation	rel;
+	List	   *unread;
+
+	if (is_locked)
+		pull_varattnos((Node *) scanned->reltarget->exprs, scanned->relid, &offsets);
+	read = htable_target_translate(offsets, mapping->relid, mapping->relid, mapping->natts, NULL);
+	if (is_locked)
+		return unread_columns_except(mapping, read, NULL);
+	rel = table_open(mapping->relid, NoLock);
+	unread = unread_columns_of_change(root, rel, mapping, read);
+	table_close(rel, NoLock);
+	return unread;
 }
 
 /* ---- running ahead of the writes ---- */

@@ -43,20 +43,30 @@ struct HtableConflict
 	int			nrows;
 };
 
-/* Returns the attribute numbers of the columns that the statement's expressions read in existing rows. */
+/* Returns the attribute numbers of the columns that the expressions read in existing rows. */
 static Bitmapset *
-columns_read_by_expressions(const HtableModify *modify, const ModifyTable *plan)
+columns_read_by(const HtableModify *modify, const ModifyTable *plan, List *expressions)
 {
 	const HtableMapping *mapping = modify->mapping;
 	Index		top = linitial_int(plan->resultRelations);
 	Oid			top_relid = exec_rt_fetch(top, modify->estate)->relid;
 	Bitmapset  *offsets = NULL;
 
-	pull_varattnos((Node *) plan->onConflictSet, top, &offsets);
-	pull_varattnos(plan->onConflictWhere, top, &offsets);
-	pull_varattnos((Node *) plan->returningLists, top, &offsets);
-	pull_varattnos((Node *) plan->withCheckOptionLists, top, &offsets);
+	pull_varattnos((Node *) expressions, top, &offsets);
 	return htable_target_translate(offsets, top_relid, mapping->relid, mapping->natts, NULL);
+}
+
+static HtableUpdateColumns
+columns_of_statement(const HtableModify *modify, const ModifyTable *plan)
+{
+	List	   *before_returning = list_make3(plan->onConflictSet, plan->onConflictWhere, plan->withCheckOptionLists);
+
+	return (HtableUpdateColumns) {
+		.read = columns_read_by(modify, plan, before_returning),
+		.returned = columns_read_by(modify, plan, plan->returningLists),
+		.assigned = htable_conflict_set_columns(modify, plan),
+		.has_check_options = plan->withCheckOptionLists != NIL
+	};
 }
 
 /* ---- begin ---- */
@@ -82,6 +92,9 @@ begin_update(HtableModify *modify, const ModifyTable *plan, List *returning)
 	HtableConflict *conflict = modify->insert->conflict;
 	HtableModify *update = &conflict->update;
 	Index		top = linitial_int(plan->resultRelations);
+	Relation	rel = modify->relinfo->ri_RelationDesc;
+	HtableUpdateColumns named = columns_of_statement(modify, plan);
+	List	   *unread = htable_unread_columns_of_update(rel, modify->mapping, &named);
 	List	   *columns;
 	const Bitmapset *read;
 
@@ -96,9 +109,8 @@ begin_update(HtableModify *modify, const ModifyTable *plan, List *returning)
 	update->policy = WCO_RLS_UPDATE_CHECK;
 	update->temp = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows to update",
 										 ALLOCSET_DEFAULT_SIZES);
-	columns = htable_target_list(modify->relinfo->ri_RelationDesc, modify->mapping,
-								 columns_read_by_expressions(modify, plan), htable_conflict_set_columns(modify, plan),
-								 plan->withCheckOptionLists != NIL);
+	columns = htable_target_list(rel, modify->mapping, bms_union(named.read, named.returned), named.assigned,
+								 named.has_check_options);
 	htable_change_begin(update, NULL, columns, returning, NULL);
 	htable_update_merge_maps(update, htable_columns_set_from_themselves(plan->onConflictSet, plan->onConflictCols, top,
 																		exec_rt_fetch(top, modify->estate)->relid,
@@ -111,6 +123,8 @@ begin_update(HtableModify *modify, const ModifyTable *plan, List *returning)
 												 htable_stored_attnos(modify->mapping));
 	conflict->decoder->target = update->change->target;
 	conflict->decoder->store = update->change->store;
+	conflict->decoder->suggests_repair = true;
+	htable_decoder_ignore_bad_values(conflict->decoder, unread);
 }
 
 /* As after SELECT, COMMIT compares all columns of a locked row, except under FOR KEY SHARE. */
@@ -119,11 +133,12 @@ columns_read_by_select(const HtableModify *modify, const ModifyTable *plan)
 {
 	const HtableMapping *mapping = modify->mapping;
 	int			lock_mode = modify->insert->select_lock_mode;
+	HtableUpdateColumns named = columns_of_statement(modify, plan);
 
 	if (lock_mode != 0 && lock_mode != HTABLE_LOCK_KEY_SHARE)
 		return bms_add_range(NULL, 1, mapping->natts);
 	/* An empty set would stand for all columns. */
-	return bms_add_member(columns_read_by_expressions(modify, plan), mapping->keys[0].column->attnum);
+	return bms_add_member(bms_union(named.read, named.returned), mapping->keys[0].column->attnum);
 }
 
 static void

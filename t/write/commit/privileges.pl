@@ -75,6 +75,8 @@ for my $case ([ 0, 'no privilege' ],
 
 # ---- values that do not decode ----
 
+# The constraint makes the UPDATE read the column.
+$db->do(q{ALTER FOREIGN TABLE t ADD CHECK (json_typeof(doc) <> 'array')});
 $t->htool(put($table, 'secret-key', 'cf', 'doc', '{"hidden-value'));
 $db->do("REVOKE ALL ON t, parent FROM $role");
 my $error = error_of('UPDATE flags SET flag = 1');
