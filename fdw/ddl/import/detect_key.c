@@ -218,15 +218,17 @@ cut_head(HtableEvidence *heads)
 	return list_make1(part);
 }
 
-/* Four zero bytes begin a small long, whose other half and the next four bytes can look like a time. */
+/* Up to four zeros in front are the beginning of a small long, whose rest and the next bytes can look like a time. */
 static bool
-all_end_with_zero_integer(const HtableEvidence *values)
+all_end_with_zeros(const HtableEvidence *values)
 {
 	static const uint8 zeros[sizeof(int32)] = {0};
 
 	for (const rc_bytes *value = values->seen; value < values->seen + values->values; value++)
 	{
-		if (value->len < sizeof(zeros) || memcmp(value->data + value->len - sizeof(zeros), zeros, sizeof(zeros)) != 0)
+		Size		length = Min(value->len, sizeof(zeros));
+
+		if (length == 0 || memcmp(value->data + value->len - length, zeros, length) != 0)
 			return false;
 	}
 	return true;
@@ -245,7 +247,7 @@ cut_around_long(const HtableEvidence *keys, Place from, Place to)
 	if (part == NULL)
 		return NIL;
 	heads = bytes_between(keys, value_start, from);
-	if (all_end_with_zero_integer(&heads) || (heads.max_length > 0 && (parts = cut_head(&heads)) == NIL))
+	if (all_end_with_zeros(&heads) || (heads.max_length > 0 && (parts = cut_head(&heads)) == NIL))
 		return NIL;
 	parts = lappend(parts, part);
 	tails = bytes_between(keys, to, value_end);
@@ -268,7 +270,7 @@ cut_keys(const HtableEvidence *keys)
 		Size		far = near + sizeof(int64);
 		List	   *parts = cut_around_long(keys, (Place) {far,.is_from_end = true}, (Place) {near,.is_from_end = true});
 
-		if (parts == NIL && keys->min_length < keys->max_length)
+		if (parts == NIL)
 			parts = cut_around_long(keys, (Place) {near}, (Place) {far});
 		if (parts != NIL)
 			return parts;
