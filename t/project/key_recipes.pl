@@ -27,7 +27,8 @@ sub recipes_of
 	return grep { "@$_" =~ /':key'|\bkey '/ } @recipes;
 }
 
-# Declares the recipe on the test's table, and returns a predicate for each key column that is not generated.
+# Declares the recipe on the test's table, and returns a predicate for each key column that is not generated, and for
+# each cell from which one is derived.
 sub declare
 {
 	my ($columns, $options) = @_;
@@ -40,7 +41,11 @@ SELECT format('%I = %L', attname,
 	CASE WHEN typcategory = 'D' THEN '2024-01-01 00:00Z' WHEN typname = 'uuid' THEN md5('') ELSE '1' END)
 FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
 WHERE attrelid = 'recipe'::regclass AND attgenerated = ''
-	AND ('column=:key' = ANY (attfdwoptions) OR attname = ANY (string_to_array($1, ', ')))
+	AND ('column=:key' = ANY (attfdwoptions) OR attname = ANY (string_to_array($1, ', '))
+		OR attnum IN (SELECT refobjsubid
+			FROM pg_attribute part JOIN pg_attrdef d ON (adrelid, adnum) = (part.attrelid, part.attnum)
+				JOIN pg_depend ON (classid, objid, refobjid) = (d.tableoid, d.oid, adrelid)
+			WHERE part.attrelid = 'recipe'::regclass AND 'derived=true' = ANY (part.attfdwoptions)))
 SQL
 }
 

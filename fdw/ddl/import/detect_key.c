@@ -268,8 +268,9 @@ cut_keys(const HtableEvidence *keys)
 	{
 		Size		near = widths_beside_time[i];
 		Size		far = near + sizeof(int64);
-		List	   *parts = cut_around_long(keys, (Place) {far,.is_from_end = true}, (Place) {near,.is_from_end = true});
+		List	   *parts;
 
+		parts = cut_around_long(keys, (Place) {far,.is_from_end = true}, (Place) {near,.is_from_end = true});
 		if (parts == NIL)
 			parts = cut_around_long(keys, (Place) {near}, (Place) {far});
 		if (parts != NIL)

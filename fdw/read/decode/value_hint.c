@@ -137,8 +137,9 @@ add_hint_suggesting_repair(const HtableColumn *column)
 		errhint("Give column \"%s\" the option on_bad_value 'null', and then set or remove the bad member.",
 				column->name);
 	else
-		errhint("Repair the cell by an UPDATE that sets column \"%s\" without reading it. If a trigger or the "
-				"statement must read it, give the column the option on_bad_value 'null'.", column->name);
+		errhint("If the column's type and encoding are right, repair the cell by an UPDATE that sets column \"%s\" "
+				"without reading it. If a trigger or the statement must read it, give the column the option "
+				"on_bad_value 'null'.", column->name);
 }
 
 void

@@ -165,7 +165,8 @@ foreach my $input (sort keys %obstacles)
 	my $name = 'ignored' . ++$tables;
 	like(declare($name, "hash text OPTIONS ($derived, length '32') GENERATED ALWAYS AS (md5(v::text)) STORED, $input"),
 		qr/WARNING:  option "derived" cannot apply.*$obstacles{$input}/s, "the option is rejected for $input");
-	like(plan_of($db, "SELECT FROM $name WHERE v IS NOT NULL"), qr/No Computed Key: .*$obstacles{$input}/, '... as EXPLAIN says');
+	like(plan_of($db, "SELECT FROM $name WHERE v IS NOT NULL"), qr/No Computed Key: .*$obstacles{$input}/,
+		'... as EXPLAIN says');
 }
 like(declare('plain', "k text OPTIONS ($derived)"), qr/is not a stored generated column/,
 	'the option is rejected for a plain key column');

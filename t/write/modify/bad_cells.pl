@@ -104,7 +104,7 @@ for my $sql ('UPDATE t SET age = age + 1', 'UPDATE t SET score = 0 WHERE age + 1
 	'UPDATE t SET score = 0 FROM wanted WHERE years > age', 'DELETE FROM t RETURNING *', "$upsert score = t.age",
 	"$upsert score = 0 WHERE t.age IS NULL", "$upsert score = 0 RETURNING age")
 {
-	like(outcome($db, $sql) . ($db->errstr // ''), qr/^$BAD.*HINT: +Repair .* column "age" .* on_bad_value 'null'/s,
+	like(outcome($db, $sql) . ($db->errstr // ''), qr/^$BAD.*HINT: .* repair .* column "age" .* on_bad_value 'null'/s,
 		"$sql fails, and names the way out");
 }
 
