@@ -9,6 +9,7 @@
 #include "sample.h"
 
 #include "common/md5.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "regionclient/encode.h"
 #include "utils/builtins.h"
@@ -59,6 +60,9 @@ may_be_source(const HtableSample *sample, const HtableEvidence *evidence)
 		is_integer(evidence);
 
 	if (evidence->values != sample->rows || evidence->max_length > MAX_SOURCE_BYTES || class->null != NULL)
+		return false;
+	/* The option "derived" takes text only in UTF8. */
+	if (class->type == RC_VALUE_UNKNOWN && GetDatabaseEncoding() != PG_UTF8)
 		return false;
 	return evidence->text ? is_spelled_as_stored : is_integer(evidence) && class->form == RC_FORM_BINARY;
 }

@@ -183,6 +183,7 @@ bytes_between(const HtableEvidence *values, Place from, Place to)
 
 		htable_evidence_add(&slices, (rc_bytes) {value->data + start, end - start});
 	}
+	Assert(slices.seen != NULL);
 	return slices;
 }
 

@@ -130,18 +130,6 @@ add_hint_for_phoenix_key(const HtableDecoder *decoder, const HtableColumn *colum
 				"omits the rows that lack it.");
 }
 
-static void
-add_hint_suggesting_repair(const HtableColumn *column)
-{
-	if (column->kind == HTABLE_COLUMN_MAP)
-		errhint("Give column \"%s\" the option on_bad_value 'null', and then set or remove the bad member.",
-				column->name);
-	else
-		errhint("If the column's type and encoding are right, repair the cell by an UPDATE that sets column \"%s\" "
-				"without reading it. If a trigger or the statement must read it, give the column the option "
-				"on_bad_value 'null'.", column->name);
-}
-
 void
 htable_add_column_declaration_hint(const HtableDecoder *decoder)
 {
@@ -152,11 +140,10 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 		(column->kind == HTABLE_COLUMN_KEY ? decoder->withholds_key :
 		 bms_is_member(column->attnum, decoder->unreadable)))
 		return;
-	if (decoder->suggests_repair && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP))
-	{
-		add_hint_suggesting_repair(column);
-		return;
-	}
+	/* The hints below replace this one, since good bytes of another type must not be overwritten. */
+	if (decoder->suggests_repair && column->kind == HTABLE_COLUMN_CELL && !column->generated)
+		errhint("Repair the cell by an UPDATE that sets column \"%s\" without reading it. If a trigger or the "
+				"statement must read it, give the column the option on_bad_value 'null'.", column->name);
 	/* A more specific hint below replaces this one.  Without its format, a Unix time is no time. */
 	if (column->codec != NULL && column->codec->format != NULL && column->codec->encoding == HTABLE_ENCODING_TEXT)
 		errhint("To read other spellings, use ALTER COLUMN ... OPTIONS (DROP format)%s. Type text then reads any text.",
@@ -172,7 +159,8 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 		return;
 	if (column->kind == HTABLE_COLUMN_MAP)
 		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. "
-				"Qualifiers that are not text need shape 'cells'.");
+				"Qualifiers that are not text need shape 'cells'.%s",
+				decoder->suggests_repair ? " To repair a single member, give the column on_bad_value 'null'." : "");
 	else if (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE ||
 			 column->kind == HTABLE_COLUMN_QUALIFIER ||
 			 (column->kind == HTABLE_COLUMN_KEY &&

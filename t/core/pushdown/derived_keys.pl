@@ -97,7 +97,9 @@ foreach my $statistics ('without statistics', 'after ANALYZE')
 	cmp_ok(examined($correlated), '<=', 5 * 3000, "a subquery does not read a bucket for each row $statistics");
 	$db->do('ANALYZE bucket');
 }
-is_found('SELECT sum((SELECT count(*) FROM twit WHERE usr = name)) FROM friend', 100, 100, 'but it uses a long hash');
+is_found('WITH one AS MATERIALIZED (SELECT id FROM bucket WHERE owner = (SELECT 7)) TABLE one', 7, 1500,
+	'a subquery that runs once reads one bucket');
+is_found('SELECT sum((SELECT count(*) FROM twit WHERE usr = name)) FROM friend', 100, 100, 'each run uses a long hash');
 like(plan_of($db, 'SELECT * FROM bucket WHERE owner = 7'), qr/HBase Rows: 1\n/,
 	'HBase keeps back the rows of other values with the same part');
 unlike(plan_of($db, 'SELECT * FROM generate_series(1, 50) AS g JOIN bucket ON owner = g'), qr/Computed Key/,

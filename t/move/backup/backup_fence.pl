@@ -26,8 +26,8 @@ $pg->run(q{ALTER FOREIGN TABLE item OPTIONS (truncatable 'true')}, "CREATE FOREI
 is(outcome($app->template, 'SELECT count(*) FROM item'), 20, 'before the first backup, a copy is not fenced');
 $app->backup;
 $pg->run("CREATE FOREIGN TABLE later $cells");
-is(said($pg->db, 'CREATE FOREIGN TABLE "no name" () SERVER hbase; DROP FOREIGN TABLE "no name"'), '',
-	'a declaration may still lack a valid name');
+like(said($pg->db, 'CREATE FOREIGN TABLE "no name" () SERVER hbase; DROP FOREIGN TABLE "no name"'),
+	qr/\AWARNING: .* cannot be queried yet.*\nDETAIL: .*\nHINT: .*\n\z/, 'a declaration may still lack a valid name');
 is($app->obstacle, '', 'a second foreign table of a backed-up table is no gap');
 
 my $parallel = $pg->db->{pg_server_version} < 160000 ? 'force_parallel_mode' : 'debug_parallel_query';
