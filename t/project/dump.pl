@@ -109,6 +109,11 @@ CREATE FOREIGN TABLE designed (name text, "the host" text OPTIONS (column ':key'
 SERVER other_way OPTIONS (table_name '$table', family 'cf', encoding 'binary', key 'metric, "the host"')
 SQL
 $db->do(<<"SQL");
+CREATE FOREIGN TABLE hashed (name text,
+	hash text OPTIONS (column ':key', derived 'true') GENERATED ALWAYS AS (md5(name)) STORED)
+SERVER other_way OPTIONS (table_name '$table', family 'cf', key_prefix 'h#')
+SQL
+$db->do(<<"SQL");
 CREATE FOREIGN TABLE all_cells (k bytea OPTIONS (column ':key'), f text OPTIONS (column ':family'), ty text OPTIONS (column ':type'))
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', shape 'cells', raw 'on')
 SQL

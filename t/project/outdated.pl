@@ -165,7 +165,8 @@ subtest 'pg_upgrade keeps the version, and the tables work after the update' => 
 	$pg->stop;
 	my $upgraded = $pg->sibling(q{initdb -D data -U postgres --auth=trust --locale=C.UTF-8 --no-sync});
 	ok($upgraded->shell(qq{bin=\$(dirname "\$(command -v pg_upgrade)"); unset PGHOST PGPORT
-		pg_upgrade -N -U postgres -b "\$bin" -d $pg->{home}/data -D data}), 'pg_upgrade works')
+		pg_upgrade -N -U postgres -b "\$bin" -d $pg->{home}/data -D data ||
+			{ cat data/pg_upgrade_output.d/*/log/pg_upgrade_server.log; false; }}), 'pg_upgrade works')
 		or diag $upgraded->printed;
 	$upgraded->start;
 	like($upgraded->refusal('TABLE f'), $REFUSED, 'the table is refused');

@@ -30,21 +30,6 @@
 /* A skip scan may enumerate this multiple of the number of key prefixes that the statistics predict. */
 #define MAX_ACTUAL_TO_ESTIMATED_PREFIXES			4
 
-double
-htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part)
-{
-	const HtableColumn *column = ((HtableRelInfo *) rel->fdw_private)->mapping->keys[part].column;
-	VariableStatData data;
-	bool		is_default;
-	double		distinct;
-
-	examine_variable(root, (Node *) makeVar(rel->relid, column->attnum, column->typid, column->typmod,
-											column->collation, 0), 0, &data);
-	distinct = get_variable_numdistinct(&data, &is_default);
-	ReleaseVariableStats(data);
-	return distinct;
-}
-
 Cost
 htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *deciding, List *skipping, double values)
 {

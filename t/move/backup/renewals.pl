@@ -109,7 +109,10 @@ subtest 'the role' => sub {
 	is($next_role->(), '1 postgres', 'a superuser renews the backup if the role cannot connect');
 	$pg->run(sprintf($repair, 'alicia'), @call);
 	is($next_role->(), '1 alicia', '... until the role calls again');
-	my $interrupt = "DELETE FROM htable_backup.base WHERE kind = 'end' AND backup = (SELECT backup $last_start)";
+	# The trigger would start a renewal at once, beside the change of the user mapping.
+	my $interrupt = 'ALTER TABLE htable_backup.base DISABLE TRIGGER log_gap;'
+		. " DELETE FROM htable_backup.base WHERE kind = 'end' AND backup = (SELECT backup $last_start);"
+		. ' ALTER TABLE htable_backup.base ENABLE ALWAYS TRIGGER log_gap';
 	$pg->run($interrupt, sprintf $break, 'postgres');
 	is($next_role->(), '1 alicia', 'the role repeats an unfinished renewal if the superuser cannot connect');
 	$pg->run($interrupt, sprintf $repair, 'postgres');
