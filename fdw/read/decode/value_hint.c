@@ -142,8 +142,9 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 		return;
 	/* The hints below replace this one, since good bytes of another type must not be overwritten. */
 	if (decoder->suggests_repair && column->kind == HTABLE_COLUMN_CELL && !column->generated)
-		errhint("Repair the cell by an UPDATE that sets column \"%s\" without reading it. If a trigger or the "
-				"statement must read it, give the column the option on_bad_value 'null'.", column->name);
+		errhint("If the value is a good one, correct the type of the column. Otherwise repair the cell by an UPDATE "
+				"that sets column \"%s\" without reading it. With the option on_bad_value 'null', statements and "
+				"triggers read it as NULL, and so may erase it.", column->name);
 	/* A more specific hint below replaces this one.  Without its format, a Unix time is no time. */
 	if (column->codec != NULL && column->codec->format != NULL && column->codec->encoding == HTABLE_ENCODING_TEXT)
 		errhint("To read other spellings, use ALTER COLUMN ... OPTIONS (DROP format)%s. Type text then reads any text.",
@@ -160,7 +161,7 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 	if (column->kind == HTABLE_COLUMN_MAP)
 		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. "
 				"Qualifiers that are not text need shape 'cells'.%s",
-				decoder->suggests_repair ? " To repair a single member, give the column on_bad_value 'null'." : "");
+				decoder->suggests_repair ? " With on_bad_value 'null', an UPDATE of the map erases bad members." : "");
 	else if (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE ||
 			 column->kind == HTABLE_COLUMN_QUALIFIER ||
 			 (column->kind == HTABLE_COLUMN_KEY &&

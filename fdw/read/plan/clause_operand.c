@@ -210,6 +210,18 @@ htable_has_changing_hash(Node *node, PlannerInfo *root)
 	return expression_tree_walker(node, htable_has_changing_hash, root);
 }
 
+bool
+htable_varies_by_run(Node *node, Index *relid)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Param))
+		return ((Param *) node)->paramkind == PARAM_EXEC;
+	if (IsA(node, Var))
+		return ((Var *) node)->varno != (int) *relid;
+	return expression_tree_walker(node, htable_varies_by_run, relid);
+}
+
 const char *
 htable_operand_right_refusal(HtableClauseContext *cx, Node *expr)
 {

@@ -97,6 +97,7 @@ foreach my $statistics ('without statistics', 'after ANALYZE')
 	cmp_ok(examined($correlated), '<=', 5 * 3000, "a subquery does not read a bucket for each row $statistics");
 	$db->do('ANALYZE bucket');
 }
+cmp_ok(examined($correlated =~ s/= g/= (SELECT g)/r), '<=', 5 * 3000, '... nor for a sub-select of that row');
 is_found('WITH one AS MATERIALIZED (SELECT id FROM bucket WHERE owner = (SELECT 7)) TABLE one', 7, 1500,
 	'a subquery that runs once reads one bucket');
 is_found('SELECT sum((SELECT count(*) FROM twit WHERE usr = name)) FROM friend', 100, 100, 'each run uses a long hash');

@@ -104,7 +104,7 @@ for my $sql ('UPDATE t SET age = age + 1', 'UPDATE t SET score = 0 WHERE age + 1
 	'UPDATE t SET score = 0 FROM wanted WHERE years > age', 'DELETE FROM t RETURNING *', "$upsert score = t.age",
 	"$upsert score = 0 WHERE t.age IS NULL", "$upsert score = 0 RETURNING age")
 {
-	like(outcome($db, $sql) . ($db->errstr // ''), qr/^$BAD.*HINT: +Repair .* column "age" .* on_bad_value 'null'/s,
+	like(outcome($db, $sql) . ($db->errstr // ''), qr/^$BAD.*HINT: .* repair .* column "age" .* on_bad_value 'null'/s,
 		"$sql fails, and names the way out");
 }
 
@@ -201,7 +201,7 @@ for my $sql ('UPDATE t SET score = score * 10 WHERE score < 100 RETURNING score'
 declare(columns => "$cells, counts jsonb OPTIONS (column 'e:*', map_encoding 'bigint'), CHECK (score > 0)");
 $t->htool(put($table, "$prefix.b", 'e', 'visits', 'n/a'));
 is(messages_of($db, 'UPDATE t SET score = 3') . stored(), 'a,Ana,n/a,3; b,Budi,20,3', 'an UPDATE passes a bad map');
-like(outcome($db, 'UPDATE t SET counts = NULL') . $db->errstr, qr/^SQLSTATE 22.*HINT: .* To repair a single member/s,
+like(outcome($db, 'UPDATE t SET counts = NULL') . $db->errstr, qr/^SQLSTATE 22.*HINT: .* With on_bad_value 'null'/s,
 	'... unless it sets the map');
 $db->do($_) for 'SET client_min_messages = error', 'UPDATE t SET age = 1',
 	q{ALTER TABLE t ALTER counts OPTIONS (on_bad_value 'null')},
