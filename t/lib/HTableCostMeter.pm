@@ -103,7 +103,9 @@ sub _measure
 	sleep SETTLE_S if $is_suspect;
 	push @{ $self->{statements} }, \%statement;
 	return $outcome if $outcome =~ /^SQLSTATE (?:08|XX)/;
-	$self->{indexes} = $self->{observer}->selectcol_arrayref('SELECT table_name FROM htable_indexes')
+	# The view also lists the indexes of earlier declarations, whose counters must not be charged to this statement.
+	$self->{indexes} =
+		$self->{observer}->selectcol_arrayref('SELECT table_name FROM htable_indexes WHERE foreign_table IS NOT NULL')
 		if $sql =~ /^(?:CREATE INDEX|ALTER)/;
 	$statement{error} = $outcome =~ /^SQLSTATE (.*)/ ? $1 : '';
 	%statement = (%statement, $self->_read_counters) if $is_suspect || !$self->{has_suspects};
