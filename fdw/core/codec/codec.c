@@ -225,11 +225,7 @@ set_io_functions(HtableCodecState *state, bool uses_io)
 static bool
 decode_descending(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
-	char	   *copy = palloc_extended(Max(len, 1), MCXT_ALLOC_HUGE);
-
-	memcpy(copy, data, len);
-	rc_ordered_flip((uint8_t *) copy, len);
-	return ((HtableCodecState *) codec)->decode_ascending(codec, copy, len, value, bad);
+	return ((HtableCodecState *) codec)->decode_ascending(codec, htable_complemented_copy(data, len), len, value, bad);
 }
 
 static void

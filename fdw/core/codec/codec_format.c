@@ -14,6 +14,7 @@
  * time in text, the decimal digits of Java's Long.MAX_VALUE - x, it writes the complement of those digits.
  */
 #include "codec_kind.h"
+#include "regionclient/classify.h"
 
 #include "catalog/pg_type.h"
 #include "common/int.h"
@@ -25,9 +26,6 @@
 
 /* Number of decimal digits that always fit in an int64. */
 #define INT64_SAFE_DIGITS		18
-
-/* Number of decimal digits of Long.MAX_VALUE, and of a reversed time. */
-#define REVERSED_TIME_DIGITS	19
 
 /* A time in 2020, in microseconds since 1970.  Its number of digits is the default width of a Unix time in a key. */
 #define TYPICAL_UNIX_TIME_US	(INT64CONST(1600000000) * USECS_PER_SEC)
@@ -171,15 +169,6 @@ htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 	return put_stored_number(codec, (count + format_units->shift) * format_units->scale, out);
 }
 
-static const char *
-complement_of(const char *data, Size len)
-{
-	rc_bytes	copy = htable_bytes_copy(htable_bytes_view(data, len));
-
-	rc_ordered_flip(unconstify(uint8_t *, copy.data), len);
-	return (const char *) copy.data;
-}
-
 /* Parses the bytes of put_stored_number, without validation.  Binary data must have the codec's width. */
 static int64
 parse_stored_number(const HtableCodec *codec, const char *data, Size len)
@@ -188,7 +177,7 @@ parse_stored_number(const HtableCodec *codec, const char *data, Size len)
 	int64		number;
 
 	if (codec->counting->is_reversed_text)
-		return (PG_INT64_MAX - parse_digits_unchecked(complement_of(data, len), len)) & PG_INT64_MAX;
+		return (PG_INT64_MAX - parse_digits_unchecked(htable_complemented_copy(data, len), len)) & PG_INT64_MAX;
 	if (!codec->counting->is_binary)
 		return (int64) (len > 0 && data[0] == '-' ? 0 - parse_digits_unchecked(data + 1, len - 1) :
 						parse_digits_unchecked(data, len));
@@ -249,7 +238,7 @@ htable_report_format_mismatch(const HtableCodec *codec, const char *data, Size l
 		codec->width > 0;
 
 	if (codec->descending)
-		data = complement_of(data, len);
+		data = htable_complemented_copy(data, len);
 	return htable_bad_value(bad, is_time ? ERRCODE_INVALID_DATETIME_FORMAT : ERRCODE_INVALID_TEXT_REPRESENTATION,
 							"\"%s\" is not a value of type %s in format \"%s\"%s", htable_show_bytes(data, len),
 							format_type_with_typemod(codec->typid, codec->typmod), codec->format,
@@ -455,11 +444,11 @@ set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState
 static const char *
 set_reversed_time_width(HtableFormatUnits *format_units, const HtableColumnOptions *options)
 {
-	if (options->length > 0 && options->length != REVERSED_TIME_DIGITS)
+	if (options->length > 0 && options->length != RC_LONG_MAX_DIGITS)
 		return psprintf("Long.MAX_VALUE minus a time has %d digits. Declare another reversed number as bigint, "
-						"with a format of zeros.", REVERSED_TIME_DIGITS);
-	format_units->format.width = REVERSED_TIME_DIGITS;
-	limit_to_stored_range(format_units, 0, PG_INT64_MAX - power_of_ten(REVERSED_TIME_DIGITS - 1));
+						"with a format of zeros.", RC_LONG_MAX_DIGITS);
+	format_units->format.width = RC_LONG_MAX_DIGITS;
+	limit_to_stored_range(format_units, 0, PG_INT64_MAX - power_of_ten(RC_LONG_MAX_DIGITS - 1));
 	return NULL;
 }
 

@@ -265,4 +265,17 @@ extern void htable_encode_base64(HtableCodec *codec, Datum value, StringInfo out
  */
 extern char *htable_output_moment(HtableCodec *codec, Datum value);
 
+/* ---- descending order ---- */
+
+/* Converts bytes between ascending and descending order. */
+static inline char *
+htable_complemented_copy(const char *data, Size len)
+{
+	char	   *copy = palloc_extended(Max(len, 1), MCXT_ALLOC_HUGE);
+
+	memcpy(copy, data, len);
+	rc_ordered_flip((uint8_t *) copy, len);
+	return copy;
+}
+
 #endif							/* HTABLE_CODEC_KIND_H */

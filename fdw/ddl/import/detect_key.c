@@ -187,6 +187,20 @@ bytes_between(const HtableEvidence *values, Place from, Place to)
 	return slices;
 }
 
+/* Returns the delimiter with which all values begin, or -1.  None may be empty. */
+static int
+leading_delimiter(const HtableEvidence *values)
+{
+	uint8		first = values->seen[0].data[0];
+
+	for (int64 i = 1; i < values->values; i++)
+	{
+		if (values->seen[i].data[0] != first)
+			return -1;
+	}
+	return memchr(delimiters, first, sizeof(delimiters)) != NULL ? first : -1;
+}
+
 /* Returns the parts of the bytes in front of a time: text that ends with a delimiter, or one part of fixed width. */
 static List *
 cut_head(HtableEvidence *heads)
@@ -198,16 +212,12 @@ cut_head(HtableEvidence *heads)
 		Place		last_byte = {1,.is_from_end = true};
 		HtableEvidence texts = bytes_between(heads, value_start, last_byte);
 		HtableEvidence ends = bytes_between(heads, last_byte, value_end);
-		uint8		end = ends.seen[0].data[0];
-		bool		is_delimited = memchr(delimiters, end, sizeof(delimiters)) != NULL;
-		List	   *parts;
+		int			end = leading_delimiter(&ends);
+		List	   *parts = end >= 0 ? cut_at_delimiter(&texts, (uint8) end) : NIL;
 
-		for (int64 i = 0; i < ends.values; i++)
-			is_delimited &= ends.seen[i].data[0] == end;
-		parts = is_delimited ? cut_at_delimiter(&texts, end) : NIL;
 		if (parts != NIL)
 		{
-			end_part_with_delimiter(llast(parts), end);
+			end_part_with_delimiter(llast(parts), (uint8) end);
 			return parts;
 		}
 	}
@@ -286,18 +296,16 @@ cut_keys(const HtableEvidence *keys)
 static int
 delimiter_behind(const HtableDerivedHead *head)
 {
-	uint8		delimiter;
+	int			delimiter = head->rests.min_length > 1 ? leading_delimiter(&head->rests) : -1;
 
-	if (head->rests.min_length < 2)
-		return -1;
-	delimiter = head->rests.seen[0].data[0];
-	for (int64 i = 0; i < head->rests.values; i++)
+	if (delimiter < 0 || !head->is_text)
+		return delimiter;
+	for (const rc_bytes *value = head->values.seen; value < head->values.seen + head->values.values; value++)
 	{
-		if (head->rests.seen[i].data[0] != delimiter ||
-			(head->is_text && memchr(head->values.seen[i].data, delimiter, head->values.seen[i].len) != NULL))
+		if (memchr(value->data, delimiter, value->len) != NULL)
 			return -1;
 	}
-	return memchr(delimiters, delimiter, sizeof(delimiters)) != NULL ? delimiter : -1;
+	return delimiter;
 }
 
 static List *
@@ -314,7 +322,7 @@ cut_behind_derived_head(HtableDerivedHead *head)
 	SuggestedPart *part = new_part(head->is_text ? "text" : "bytea", "");
 	bool		has_fixed_width = head->values.min_length == head->values.max_length;
 	int			delimiter = delimiter_behind(head);
-	HtableEvidence rests = {0};
+	HtableEvidence rests;
 
 	part->expression = head->expression;
 	if (head->rests.max_length == 0)
@@ -331,8 +339,7 @@ cut_behind_derived_head(HtableDerivedHead *head)
 	if (!head->is_text)
 		end_part_with_length(part, head->values.min_length);
 	end_part_with_delimiter(part, (uint8) delimiter);
-	for (const rc_bytes *rest = head->rests.seen; rest < head->rests.seen + head->rests.values; rest++)
-		htable_evidence_add(&rests, (rc_bytes) {rest->data + 1, rest->len - 1});
+	rests = bytes_between(&head->rests, (Place) {1}, value_end);
 	return lcons(part, cut_rests(&rests));
 }
 

@@ -27,6 +27,8 @@ htable_key_parts_to_validate(const HtableMapping *mapping, List *key_conds)
 {
 	if (mapping->options->on_bad_key == HTABLE_ON_BAD_SKIP)
 		return bms_add_range(NULL, 0, mapping->nkeys - 1);
+	if (mapping->nsources == 0)
+		return htable_pushdown_parts(key_conds);
 	return bms_int_members(htable_pushdown_parts(key_conds), bms_add_range(NULL, 0, mapping->nkeys - 1));
 }
 

@@ -13,7 +13,6 @@
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
-#include "utils/selfuncs.h"
 
 /* RPCs that a skip scan makes per distinct key prefix: one finds the prefix, and one reads its key ranges. */
 #define SKIP_SCAN_RPCS_PER_PREFIX		2.0
