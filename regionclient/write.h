@@ -259,6 +259,9 @@ extern void rc_writer_start_flush(rc_writer *writer);
 /* Returns whether the table has MultiRowMutationEndpoint, as far as the writer knows. */
 extern rc_endpoint_state rc_writer_endpoint(const rc_writer *writer);
 
+/* Tells an idle writer that does not know this yet, so that it need not ask. */
+extern void rc_writer_set_endpoint(rc_writer *writer, rc_endpoint_state endpoint);
+
 /*
  * Stops sending.  Queued actions end as RC_NOT_SENT, or RC_UNKNOWN if they were sent before; a flush collects the
  * outcomes of those in flight.  Only rc_writer_next, _flush, _get_stats and _close may follow.

@@ -135,6 +135,18 @@ rc_regionwalk_end(const rc_regionwalk *walk)
 	return rc_bytes_of(walk->cursor.data, walk->cursor.len);
 }
 
+uint32_t
+rc_regionwalk_server(const rc_regionwalk *walk)
+{
+	return walk->region != NULL && walk->region->server != NULL ? walk->region->server->hash : 0;
+}
+
+void
+rc_regionwalk_expect_seeks(rc_regionwalk *walk)
+{
+	walk->locate.ahead.wanted = walk->locate.ahead.all = true;
+}
+
 /* The region of a key inside one is looked up alone, and those behind it by the next call. */
 void
 rc_regionwalk_survey(rc_regionwalk *walk)

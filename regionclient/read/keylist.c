@@ -27,6 +27,7 @@
  * Parts in key order would give each of many servers a few keys in each of many calls.  So
  * where all rows are wanted, the keys are located first, and parts of Gets grow with the number
  * of their servers.  The keys of all parts in flight are still bounded by the size of the rows.
+ * Rows without values also have more parts in flight, since a scan keeps only one server busy.
  */
 #include "keylist.h"
 
@@ -41,6 +42,9 @@
 /* Parts in flight: each keeps one handler of a server busy. */
 #define FIRST_PARTS		2
 #define MOST_PARTS		4
+
+/* Likewise if the keys are on many servers, and the rows come without values. */
+#define MOST_SPREAD_PARTS	32
 
 /* Ranges in a part. */
 #define FIRST_SIZE		64
@@ -87,6 +91,7 @@ typedef struct part
 	bool		begun;			/* it is known how to read it */
 	size_t		n;				/* ranges */
 	size_t		rows;			/* given out */
+	uint32_t	server;			/* Hash of its first key's server, if the keys are spread; otherwise 0. */
 	rc_multi   *multi;			/* one of the two */
 	rc_rangescan *scan;
 	rc_retry	retry;
@@ -120,7 +125,7 @@ struct rc_getrun
 	size_t		most_keys;		/* This is of all parts together, where there are many servers; 0 before the sample. */
 	size_t		most_parts;
 	size_t		nparts;
-	part	   *parts[MOST_PARTS];	/* in order; only the last one may not be begun */
+	part	   *parts[MOST_SPREAD_PARTS];	/* in order; only the last one may not be begun */
 };
 
 /* What keeps to the bound of each server keeps to it on all of them. */
@@ -380,6 +385,32 @@ most_points(const rc_getrun *run)
 	return rc_min(is_spread(run) && wide > run->size ? wide : run->size, left);
 }
 
+/* Returns 0 if the region is not in the cache. */
+static uint32_t
+server_of_next_key(const rc_getrun *run)
+{
+	const rc_region *region = rc_regions_at(run->client->regions, run->spec->table, next_range(run, 0)->start);
+
+	return region != NULL && region->server != NULL ? region->server->hash : 0;
+}
+
+/* May another part be in flight?  Beyond most_parts its rows must be small, and its server must have few parts. */
+static bool
+has_room_for_part(const rc_getrun *run)
+{
+	uint32_t	server;
+	int			parts_of_server = 0;
+
+	if (run->nparts < run->most_parts)
+		return true;
+	if (!run->spec->small_rows || !is_spread(run) || run->nparts == MOST_SPREAD_PARTS)
+		return false;
+	server = server_of_next_key(run);
+	for (size_t i = 0; i < run->nparts; i++)
+		parts_of_server += run->parts[i]->server == server;
+	return parts_of_server < run->spec->scan_concurrency;
+}
+
 /* Decides how the part is read, and begins. */
 static rc_status
 part_begin(rc_getrun *run, part *p, rc_error *err)
@@ -407,6 +438,7 @@ part_begin(rc_getrun *run, part *p, rc_error *err)
 		return rc_no_memory(err);
 	RC_ASSERT(p->n > 0 && p->n <= run->n - run->taken);
 	p->begun = true;
+	p->server = is_spread(run) ? server_of_next_key(run) : 0;
 	run->taken += p->n;
 	run->size = rc_min(run->size * 2, run->most_size);
 	return RC_OK;
@@ -454,7 +486,7 @@ wants_part(const rc_getrun *run)
 {
 	size_t		asked = 0;
 
-	if (run->taken == run->n || run->nparts == run->most_parts || run->measures)
+	if (run->taken == run->n || run->measures || !has_room_for_part(run))
 		return false;
 	for (size_t i = 0; i < run->nparts; i++)
 	{

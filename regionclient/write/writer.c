@@ -469,6 +469,13 @@ rc_writer_endpoint(const rc_writer *writer)
 	return writer->config.endpoint;
 }
 
+void
+rc_writer_set_endpoint(rc_writer *writer, rc_endpoint_state endpoint)
+{
+	RC_ASSERT(writer->config.endpoint == RC_ENDPOINT_UNKNOWN && !writer->is_asking);
+	writer->config.endpoint = endpoint;
+}
+
 /* Ends an action that will not be sent. */
 static void
 not_sent(rc_writer *writer, write_action *action)

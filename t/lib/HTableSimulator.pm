@@ -97,6 +97,16 @@ sub count_sql
 	return $self->count(sub { $sql =~ /^SELECT/ ? scalar $db->selectrow_array($sql) : $db->do($sql) });
 }
 
+# Runs a statement like count_sql(), in lockstep with its backend, and so also counts "steps" and "busiest".
+sub count_steps
+{
+	my ($self, $db, $sql) = @_;
+	$self->command("lockstep $db->{pg_pid}");
+	my $counts = $self->count_sql($db, $sql);
+	$self->command('lockstep off');
+	return $counts;
+}
+
 # Returns the key of a row of the table big, as a literal.
 sub key
 {

@@ -26,6 +26,11 @@ int			htable_keep_rows_limit = DEFAULT_KEEP_ROWS_LIMIT_KB;
 int			htable_shared_row_locks = DEFAULT_SHARED_ROW_LOCKS;
 bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
+int			htable_commit_spread = HTABLE_SPREAD_OVER_SERVERS;
+
+static const struct config_enum_entry spread_values[] = {
+	{"off", HTABLE_SPREAD_NEVER}, {"on", HTABLE_SPREAD_OVER_SERVERS}, {"always", HTABLE_SPREAD_ALWAYS}, {NULL}
+};
 
 #define DEFINE_VARIABLE(name, description)	bool htable_enable_##name = true;
 HTABLE_SWITCHES(DEFINE_VARIABLE)
@@ -94,6 +99,11 @@ htable_settings_init(void)
 {
 	htable_is_preloaded = process_shared_preload_libraries_in_progress;
 	HTABLE_SWITCHES(DEFINE_SWITCH)
+	DefineCustomEnumVariable("htable_fdw.enable_commit_spread",
+							 "Lets a large COMMIT draw each batch from all over a table's keys.",
+							 "With \"always\" it does so even on one region server.",
+							 &htable_commit_spread, HTABLE_SPREAD_OVER_SERVERS, spread_values, PGC_USERSET,
+							 GUC_EXPLAIN, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.allow_unpublished",
 							 "Lets publications and logical replication slots omit the changes of moved tables.",
 							 NULL, &htable_allow_unpublished, false, PGC_USERSET, 0, NULL, NULL, NULL);

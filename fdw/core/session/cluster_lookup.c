@@ -36,10 +36,10 @@ htable_locate_table(HtableConnection *connection, const char *table_name, void (
 	return status == RC_OK;
 }
 
-rc_bytes
-htable_end_of_region(HtableConnection *connection, const char *table_name, rc_bytes key)
+HtableRegionPlace
+htable_locate_region(HtableConnection *connection, const char *table_name, rc_bytes key, bool prefetches)
 {
-	rc_bytes   *end = palloc_object(rc_bytes);
+	HtableRegionPlace *place = palloc_object(HtableRegionPlace);
 	rc_regionwalk *walk;
 	const rc_bytes *start;
 	rc_error	err;
@@ -49,16 +49,22 @@ htable_end_of_region(HtableConnection *connection, const char *table_name, rc_by
 		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
-		if (rc_regionwalk_seek(walk, key, key, &err) != RC_OK || htable_host_next_region(walk, &start, &err) != RC_OK)
+		if (rc_regionwalk_seek(walk, key, prefetches ? (rc_bytes) {0} : key, &err) != RC_OK)
 			htable_raise(connection, table_name, &err);
-		*end = htable_bytes_copy(rc_regionwalk_end(walk));
+		if (prefetches)
+			rc_regionwalk_expect_seeks(walk);
+		if (htable_host_next_region(walk, &start, &err) != RC_OK)
+			htable_raise(connection, table_name, &err);
+		place->start = htable_bytes_copy(*start);
+		place->end = htable_bytes_copy(rc_regionwalk_end(walk));
+		place->server = rc_regionwalk_server(walk);
 	}
 	PG_FINALLY();
 	{
 		rc_regionwalk_close(walk);
 	}
 	PG_END_TRY();
-	return *end;
+	return *place;
 }
 
 /* Locating hbase:meta takes only the answer that any other operation needs first. */

@@ -142,8 +142,8 @@ htable_await_probe(HtableProbe *probe, rc_error *failure)
  * Passes two empty actions that must be applied atomically, so that the writer only tests for HBase's MultiRowMutation
  * endpoint, and writes nothing.  It asks the region of the row key `near`.
  */
-bool
-htable_endpoint_is_missing(HtableConnection *connection, const char *table_name, rc_bytes near)
+rc_endpoint_state
+htable_probe_rows_endpoint(HtableConnection *connection, const char *table_name, rc_bytes near)
 {
 	uint8_t		key[MAX_PROBE_KEY_BYTES + 2] = {0};
 	size_t		len = Min(near.len, MAX_PROBE_KEY_BYTES);
@@ -154,8 +154,13 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name,
 
 	if (len > 0)
 		memcpy(key, near.data, len);
-	return htable_await_probe(start_probe(connection, table_name, actions, lengthof(actions)),
-							  &ignored) == RC_ENDPOINT_ABSENT;
+	return htable_await_probe(start_probe(connection, table_name, actions, lengthof(actions)), &ignored);
+}
+
+bool
+htable_endpoint_is_missing(HtableConnection *connection, const char *table_name, rc_bytes near)
+{
+	return htable_probe_rows_endpoint(connection, table_name, near) == RC_ENDPOINT_ABSENT;
 }
 
 /*

@@ -84,7 +84,7 @@ refuse_rows_changed_since_snapshot(const HtableImageOwner *owner, const List *ro
 {
 	HtableImageSet set = htable_image_set(owner->relid, owner->table_name, HTABLE_IMAGES_BY_KEY,
 										  GetTransactionSnapshot());
-	rc_range	all = {((HtableRowChange *) linitial(rows))->key, ((HtableRowChange *) llast(rows))->key, true, true};
+	rc_range	all = htable_range_of_changes(rows);
 	const ListCell *lc;
 
 	set.is_locked = true;		/* The row locks suffice. */
@@ -121,7 +121,11 @@ htable_apply_begin_images(HtableApply *apply, const List *writes)
 		const HtableImageOwner *owner = lfirst(lc);
 
 		if (IsolationUsesXactSnapshot())
-			refuse_rows_changed_since_snapshot(owner, writes);
+		{
+			/* The COMMIT's own images of earlier batches lie between the spans. */
+			foreach_ptr(List, span, htable_spans_of_changes(writes))
+				refuse_rows_changed_since_snapshot(owner, span);
+		}
 		if (apply->indexes != NULL && apply->indexes->table->relid == owner->relid)
 			apply->indexes->image_writer = apply->image_writer;
 	}

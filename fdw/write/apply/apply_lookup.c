@@ -309,9 +309,51 @@ htable_change_needs_lookup_for_image(const HtableApply *apply, const HtableRowCh
 		!(owner->has_one_cell && row->net.ncompared == 1 && row->net.compared->value.data != NULL);
 }
 
+List *
+htable_spans_of_changes(const List *rows)
+{
+	List	   *spans = NIL;
+	int			last_span = 0;
+
+	foreach_ptr(HtableRowChange, row, rows)
+	{
+		if (spans == NIL || row->span != last_span)
+			spans = lappend(spans, NIL);
+		llast(spans) = lappend(llast(spans), row);
+		last_span = row->span;
+	}
+	return spans;
+}
+
+rc_range
+htable_range_of_changes(const List *rows)
+{
+	const HtableRowChange *first = linitial(rows);
+	const HtableRowChange *last = llast(rows);
+
+	return (rc_range) {first->key, last->key, true, true};
+}
+
+/* Lets the lookup of a batch with several spans test whether these are empty. */
+static void
+describe_spans_of_lookup(HtableMultiGet *get, HtableApply *apply, const List *rows)
+{
+	const HtableRowChange *first = linitial(rows);
+	const HtableRowChange *last = llast(rows);
+	List	   *spans;
+
+	if (first->span == last->span || apply->spans_have_rows)
+		return;
+	spans = htable_spans_of_changes(rows);
+	get->spans = palloc_array(rc_range, list_length(spans));
+	foreach_ptr(List, span, spans)
+		get->spans[get->nspans++] = htable_range_of_changes(span);
+	get->all_spans_have_rows = &apply->spans_have_rows;
+}
+
 /* Rows that only put cells are written even if HBase denies their lookup. */
 HtableColumnLookup *
-htable_make_column_lookup(const HtableApply *apply, List *rows)
+htable_make_column_lookup(HtableApply *apply, List *rows)
 {
 	HtableColumnLookup *lookup = palloc_object(HtableColumnLookup);
 	HtableMultiGet *get = &lookup->get;
@@ -354,6 +396,9 @@ htable_make_column_lookup(const HtableApply *apply, List *rows)
 		(get->but_values_of = qualifiers_beside_large_values(rows, needs_partial_images)) != NIL)
 		get->no_values = true;
 	htable_describe_rows_of_lookup(get, linitial(rows));
+	describe_spans_of_lookup(get, apply, rows);
+	if (get->expected == RC_EXPECT_UNKNOWN && apply->finds_no_rows)
+		get->expected = RC_EXPECT_ABSENT;
 	if (get->nfamilies > 1 && htable_enable_projection && get->nkeys > 1)
 		get->used = families_used_by_changes(get, rows);
 	if (needs_old_entries)

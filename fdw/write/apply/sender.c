@@ -177,6 +177,26 @@ htable_sender_may_join(const HtableSender *sender)
 	return rc_writer_endpoint(sender->writer) != RC_ENDPOINT_ABSENT;
 }
 
+/* Lets the session remember what the writer has found out about the endpoint. */
+static void
+share_endpoint_state(HtableSender *sender)
+{
+	if (sender->endpoint == rc_writer_endpoint(sender->writer))
+		return;
+	sender->endpoint = rc_writer_endpoint(sender->writer);
+	htable_endpoint_learn(sender->connection, sender->table_name, HTABLE_ENDPOINT_ROWS,
+						  sender->endpoint == RC_ENDPOINT_PRESENT);
+}
+
+void
+htable_sender_find_endpoint(HtableSender *sender, rc_bytes near)
+{
+	if (rc_writer_endpoint(sender->writer) != RC_ENDPOINT_UNKNOWN)
+		return;
+	rc_writer_set_endpoint(sender->writer, htable_probe_rows_endpoint(sender->connection, sender->table_name, near));
+	share_endpoint_state(sender);
+}
+
 HtableIndexWrites *
 htable_sender_phoenix(HtableSender *sender)
 {
@@ -346,11 +366,7 @@ await_all(HtableSender *sender)
 	take_results(sender);
 	if (status != RC_OK)
 		fail(sender, &err);
-	if (sender->endpoint != rc_writer_endpoint(sender->writer))
-	{
-		sender->endpoint = rc_writer_endpoint(sender->writer);
-		htable_endpoint_learn(sender->connection, sender->table_name, HTABLE_ENDPOINT_ROWS, sender->endpoint == RC_ENDPOINT_PRESENT);
-	}
+	share_endpoint_state(sender);
 	if (sender->phoenix.unconfirmed != NIL)
 		htable_index_writes_catch_up(&sender->phoenix, sender->has_lost);
 }

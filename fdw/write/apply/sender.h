@@ -89,6 +89,9 @@ extern HtableIndexWrites *htable_sender_phoenix(HtableSender *sender);
 /* Returns false once the table is known to lack the coprocessor endpoint that writes several rows of a region. */
 extern bool htable_sender_may_join(const HtableSender *sender);
 
+/* Finds that out before the first write, at the region of this row key.  The write then need not ask. */
+extern void htable_sender_find_endpoint(HtableSender *sender, rc_bytes near);
+
 /* Releases a sender that has been flushed. */
 extern void htable_sender_end(HtableSender *sender);
 

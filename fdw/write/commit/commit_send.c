@@ -115,10 +115,9 @@ raise_if_partly_written(const Sending *sending)
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 			 errmsg("the transaction was written to HBase in part"),
-			 errdetail("Rows written: %lld, unknown: %lld, not written: %lld%s. The reason: %s%s%s",
+			 errdetail("Rows written: %lld, unknown: %lld, not written: %lld. The reason: %s%s%s",
 					   (long long) written, (long long) unknown, (long long) (commit->nrows - written - unknown),
-					   commit->pending != NULL ? " and those behind them" : "", reason->message,
-					   reason->detail != NULL ? ". " : "", reason->detail != NULL ? reason->detail : ""),
+					   reason->message, reason->detail != NULL ? ". " : "", reason->detail != NULL ? reason->detail : ""),
 			 errhint_for_partial_write(commit, reason)));
 }
 

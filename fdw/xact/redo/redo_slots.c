@@ -36,20 +36,23 @@ bound_of(const struct HtableRedoRange *range, int end, size_t skipped)
 }
 
 void
-htable_redo_add_key(HtableRedoKeys *keys, rc_bytes table, rc_bytes key, bool extends)
+htable_redo_add_key(HtableRedoKeys *keys, rc_bytes table, rc_bytes key, int *number)
 {
 	uint32		hash = hash_bytes(table.data, (int) table.len);
-	struct HtableRedoRange *range = keys->nranges > 0 ? &keys->ranges[keys->nranges - 1] : NULL;
-	bool		is_new = range == NULL || range->table != hash || (!extends && keys->nranges < HTABLE_REDO_RANGES);
+	bool		has_range = *number > 0 && keys->ranges[*number - 1].table == hash;
+	bool		is_new = !has_range && keys->nranges < HTABLE_REDO_RANGES;
+	struct HtableRedoRange *range;
 
-	if (is_new && keys->nranges == HTABLE_REDO_RANGES)
+	if (is_new)
+		keys->ranges[keys->nranges++].table = hash;
+	if (!has_range)
+		*number = keys->nranges;
+	range = &keys->ranges[*number - 1];
+	if (range->table != hash)
 	{
 		keys->whole_tables[hash / 8 % sizeof(keys->whole_tables)] |= 1 << hash % 8;
 		return;
 	}
-	if (is_new)
-		range = &keys->ranges[keys->nranges++];
-	range->table = hash;
 	key = stored_prefix(key, 0);
 	for (int end = 0; end < 2; end++)
 	{
@@ -124,7 +127,7 @@ htable_redo_rest_add(HtableRedoRest *rest, rc_bytes table, rc_bytes key)
 	else
 		memcpy(rest->wide.whole_tables, rest->keys->whole_tables, sizeof(rest->wide.whole_tables));
 	if (rest->nrows++ < rest->keys->nranges)
-		htable_redo_add_key(&rest->exact, table, key, false);
+		htable_redo_add_key(&rest->exact, table, key, &(int) {0});
 	return true;
 }
 
