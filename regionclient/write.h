@@ -121,6 +121,7 @@ typedef struct rc_action
 	 */
 	uint64_t	group;
 	rc_multi_row_call_mode	joining;
+	bool		may_part;		/* With RC_JOIN_ATOMICALLY: it need not share the outcome of its region after all. */
 	bool		isolated;		/* The server applies it apart from its batch, so it fails no other action. */
 	uint32_t	rows;			/* number of rows it counts as in rc_writer_stats; 0 means 1 */
 	bool		want_result;	/* return a result from rc_writer_next even if it is applied */

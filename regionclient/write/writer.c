@@ -213,6 +213,7 @@ pack(rc_writer *writer, const rc_action *action, const action_sizes *sizes)
 	new->nrows = action->rows > 0 ? action->rows : 1;
 	new->conditional = action->condition.kind != RC_CONDITION_NONE;
 	new->isolated = action->isolated;
+	new->may_part = action->may_part;
 	new->filtered = action->condition.kind == RC_CONDITION_FILTER;
 	for (size_t i = 0; i < action->nmutations; i++)
 		new->increments |= action->mutations[i].kind == RC_INCREMENT;

@@ -322,8 +322,8 @@ send_from(rc_writer *writer, write_lane *lane, rc_link *link, write_form form, c
 	if ((batch = batch_begin(writer, lane, n)) == NULL)
 		return;
 	batch->single = form == FORM_SINGLE;
-	batch->joint = form == FORM_JOINT;
-	if (batch->joint)
+	batch->joint = form == FORM_JOINT && rc_write_joint_is_needed(lane, n);
+	if (form == FORM_JOINT)
 		take_part(batch, lane, n);
 	else
 		fill(writer, batch, link != NULL ? rc_link_capabilities(link) : NULL, now);

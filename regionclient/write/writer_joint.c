@@ -109,6 +109,17 @@ rc_write_joint_begins(rc_writer *writer, rc_bytes row)
 }
 
 bool
+rc_write_joint_is_needed(const write_lane *lane, size_t n)
+{
+	for (const write_action *action = lane->list.first; n > 0; action = action->next, n--)
+	{
+		if (!action->may_part || action->nmutations == 0 || write_is_atomic(action))
+			return true;
+	}
+	return false;
+}
+
+bool
 rc_write_joint_lacks_rows(const rc_writer *writer, const write_lane *lane)
 {
 	if (lane->list.last->retry == NULL || write_joining(writer, lane->list.first) != RC_JOIN_ATOMICALLY)

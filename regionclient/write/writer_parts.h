@@ -99,6 +99,7 @@ struct write_action
 	bool		entered;		/* registered in the row table */
 	bool		conditional;
 	bool		isolated;
+	bool		may_part;
 	bool		filtered;		/* Its condition is a filter. */
 	bool		increments;		/* One of its mutations is an Increment. */
 	bool		too_old;		/* failed because the server lacks a required capability */
@@ -460,6 +461,9 @@ extern size_t rc_write_joint_count(const rc_writer *writer, const write_lane *la
 
 /* Returns whether an atomic action on this row would start a new endpoint call rather than join the queued actions. */
 extern bool rc_write_joint_begins(rc_writer *writer, rc_bytes row);
+
+/* Do the first n actions of a lane need the endpoint?  If not, a Multi costs the server less. */
+extern bool rc_write_joint_is_needed(const write_lane *lane, size_t n);
 
 /* Returns whether atomic actions in the lane's key range are backing off, or in flight to a region since merged. */
 extern bool rc_write_joint_lacks_rows(const rc_writer *writer, const write_lane *lane);

@@ -139,6 +139,7 @@ add_actions(HtableRedoSender *sender, HtableConnection *connection, const rc_jou
 		if (sender->is_replay && !htable_redo_keys_include(sender->rest->keys, item->table, action.row))
 			continue;
 		action.isolated = sender->isolates;
+		action.may_part = sender->may_part;
 		action.joining = joins ? RC_JOIN_ATOMICALLY : RC_JOIN_NEVER;
 		do
 			status = rc_writer_add(sender->writer, &action, &sender->error);
