@@ -171,6 +171,33 @@ test_nonatomic_multi_row_calls(void)
 	close_writer_and_server();
 }
 
+/* Writes all rows of one region as actions that may part, and returns the calls of the endpoint after its probe. */
+static int
+endpoint_calls_of_parting_rows(int with_conditions)
+{
+	int			calls;
+
+	set_up_with_default_batches(1, RC_JOIN_ATOMICALLY);
+	for (int i = 0; i < TEST_ROWS; i++)
+	{
+		actions[i].may_part = true;
+		if (i < TEST_ROWS - with_conditions)
+			actions[i].condition.kind = RC_CONDITION_NONE;
+	}
+	ok(write_gives_outcomes(TEST_ROWS, RC_APPLIED) && count_stored_rows() == TEST_ROWS && w.stats.rpcs == 1,
+	   "rows that may part are written by one call");
+	calls = server.count[FAKE_ENDPOINT] - 1;
+	close_writer_and_server();
+	return calls;
+}
+
+static void
+test_rows_that_may_part(void)
+{
+	ok(endpoint_calls_of_parting_rows(0) == 0, "... which is a Multi");
+	ok(endpoint_calls_of_parting_rows(1) == 1, "... or goes to the endpoint, if one has a condition");
+}
+
 static void
 test_lost_responses(void)
 {
@@ -255,6 +282,7 @@ main(int argc, char **argv)
 	test_nonatomic_multi_row_calls();
 	test_writes_all_or_none();
 	test_one_call_per_region();
+	test_rows_that_may_part();
 	test_lost_responses();
 	return tap_done();
 }

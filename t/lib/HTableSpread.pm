@@ -41,8 +41,8 @@ sub declare
 	return $table;
 }
 
-# $at_write gets the session, the server's port, the keys of a write, and the number of rows before it.  Its result is
-# the gate's decision.  Afterwards $self->{lookups} has the number of keys that reads have named.
+# $at_write gets the session, the server's port, the keys of a write, the number of rows before it, and its method.
+# Its result is the gate's decision.  Afterwards $self->{lookups} has the number of keys that reads have named.
 sub load
 {
 	my ($self, $at_write) = @_;
@@ -52,7 +52,7 @@ sub load
 		. " FROM generate_series(1, @{[ROWS]}) i", sub { });
 	$self->{lookups} = 0;
 	return $self->{gate}->run($db, 'COMMIT', sub {
-		my (undef, undef, $port, $request) = @_;
+		my ($method, undef, $port, $request) = @_;
 		my %keys = map { $_ => 1 } $request =~ /\x05(\d{5})/g;
 		if ($request !~ /new value/)
 		{
@@ -60,7 +60,7 @@ sub load
 			return;
 		}
 		$written += keys %keys;
-		return $at_write && $at_write->($db, $port, [ sort keys %keys ], $written - keys %keys);
+		return $at_write && $at_write->($db, $port, [ sort keys %keys ], $written - keys %keys, $method);
 	});
 }
 

@@ -90,6 +90,13 @@ SKIP:
 	$gate->run($db, "CREATE TABLE journaled AS SELECT row_key FROM htable_commit_rows($id)", sub { });
 	is($db->selectrow_array('SELECT count(*) FROM journaled'), 700, '... and the journal has each row');
 	$db->do("SELECT htable_commit_forget($id)");
+
+	$table = make('stored', 'patient', q{, exclusive 'true'}, map { 10_001 + 40 * $_ } 1 .. 3);
+	$db->do("SELECT htable_set_endpoint('hbase', '$table', 'multirow')");
+	@sizes = ();
+	($state) = $gate->run($db, 'INSERT INTO stored ' . rows(160, 'a'),
+		sub { push @sizes, int length($_[3]) / 80_000 if length $_[3] > 160_000; return });
+	is("$state@sizes", '40 40 40 40', 'an exclusive table of 13 MB also writes each region by one call');
 }
 
 # ---- several tables: while the first request has no response, those of the other tables are sent ----

@@ -13,7 +13,7 @@ use HTableUnsent;
 use HTableUtils qw(outcome);
 use Test::More;
 
-use constant ROWS => 20_100;
+use constant { ROWS => 20_100, ENDPOINT_PROBE_MAX_BYTES => 1000 };
 
 plan skip_all => 'the multi-row endpoint tests no conditions' if release_is_before('2.4.5');
 my $t = HTableTest->begin('skipped_rows', bare => 1);
@@ -48,6 +48,7 @@ sub beside_writer
 	my ($db, $has_written) = ($pg->session, 0);
 	return $gate->run($db, $sql, sub {
 		return if $_[3] !~ /new value|Comparator/ || $_[3] =~ /may this be written/ || $_[3] !~ /\d{5}/;
+		return if $_[0] eq 'ExecService' && length $_[3] < ENDPOINT_PROBE_MAX_BYTES;
 		$t->htool(map { put($table, $_, 'd', 'v', 'theirs', $time) } @$keys) if !$has_written++;
 		return if !$fatal_key || $_[3] !~ /$fatal_key/;
 		$pg->crash($db->{pg_pid});

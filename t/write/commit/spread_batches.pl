@@ -36,6 +36,11 @@ is($state . $s->values_of, $all_rows, 'a load writes all rows');
 cmp_ok($last_of_first_batch, '>', 24_000, '... of which the first batch has some in the last region');
 cmp_ok($s->{lookups}, '<', ROWS / 50, "... and in an empty table it looks up only the bounds of ranges: $s->{lookups}");
 
+$s->declare('begun', ", insert_mode 'upsert'", @large_regions);
+$pg->run(q{INSERT INTO seen SELECT to_char(i, 'FM00000'), 'old' FROM generate_series(0, 2999) i});
+is(($s->load)[0] . $s->values_of, $all_rows, 'a load overwrites the rows at the start of a table');
+cmp_ok($s->{lookups}, '<', 3000 + ROWS / 50, "... and looks up only their keys: $s->{lookups}");
+
 my $table = $s->declare('taken', '', @large_regions);
 my $db = $pg->session;
 $db->do("BEGIN; INSERT INTO seen SELECT to_char(i, 'FM00000'), 'new value' FROM generate_series(0, @{[ROWS - 1]}) i");
@@ -47,6 +52,28 @@ my @small_calls;
 ($state) = $s->load(sub { push @small_calls, scalar @{ $_[2] } if $_[2][0] < 21_000; return });
 is("$state@small_calls", join(' ', (3000) x 7), 'with the endpoint, each region of 3000 rows takes one call');
 is($s->values_of, $all_rows, '... and the large region beside them is written too');
+
+# Returns the methods by which a load writes its two small regions, and those for the large third one.
+sub methods_of_regions
+{
+	my ($name, $options) = @_;
+	my %methods;
+	with_endpoint($s->declare($name, $options, 100, 3000));
+	$s->load(sub { $methods{ $_[2][0] < 3000 ? 'small' : 'large' }{ $_[4] } = 1; return });
+	return join '; ', (map { join ' ', sort keys %$_ } @methods{qw(small large)}), $s->values_of;
+}
+
+is(methods_of_regions('upserts', ", insert_mode 'upsert'"), "ExecService; Multi; $all_rows",
+	'upserts bypass the endpoint only in a region that is too large to be atomic');
+like(methods_of_regions('stored', ", exclusive 'on'"), qr/^ExecService; (ExecService )?Multi; $all_rows$/,
+	'... and so do batches of an exclusive table');
+with_endpoint($s->declare('tiny', ", insert_mode 'upsert'", 100));
+my @methods_of_tiny;
+$s->load(sub { push @methods_of_tiny, $_[4] if $_[2][0] < 100; return });
+is("@methods_of_tiny", 'ExecService', '... but not a region that shares its slice with a large one');
+$pg->set(enable_plain_writes => 'off');
+is(methods_of_regions('joined', ", insert_mode 'upsert'"), "ExecService; ExecService; $all_rows", 'no region bypasses the endpoint if that is turned off');
+$pg->set(enable_plain_writes => 'on');
 
 # ---- failures ----
 
