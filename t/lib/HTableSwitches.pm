@@ -10,7 +10,7 @@ our @EXPORT_OK = qw(set_switches shuffle_switches);
 
 # The htable_fdw.enable_* settings to vary.  merge_as_upsert is left out, since MERGE is refused without it.
 my @switches = qw(increment overwrite blind_upsert deferred_unique_check insert_buffer insert_gap early_lock
-	single_row_commit);
+	returning_batches single_row_commit);
 
 sub _set
 {

@@ -192,7 +192,7 @@ htable_conflict_target_indexes(const ModifyTable *plan)
 		const TargetEntry *entry = lfirst(lc);
 
 		/* Before version 16, a plan that is written and read again loses its empty strings. */
-		if (entry->resjunk && IsA(entry->expr, Const))
+		if (entry->resjunk && IsA(entry->expr, Const) && exprType((Node *) entry->expr) == BOOLOID)
 			names = lappend(names, entry->resname != NULL ? entry->resname : "");
 	}
 	return names;

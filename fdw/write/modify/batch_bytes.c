@@ -11,9 +11,6 @@
 #include "executor/executor.h"
 #include "optimizer/plancat.h"
 
-/* A batch ends after this many bytes.  Its lookup and its changes take several times as much memory. */
-#define MAX_BATCH_BYTES	(4 * 1024 * 1024)
-
 /* State of one ModifyTable. */
 typedef struct BatchBytes
 {
@@ -23,6 +20,20 @@ typedef struct BatchBytes
 
 /* Registry of each wrapped subplan's BatchBytes. */
 static dlist_head statements = DLIST_STATIC_INIT(statements);
+
+Size
+htable_variable_bytes_of_row(TupleTableSlot *slot)
+{
+	Size		bytes = 0;
+
+	slot_getallattrs(slot);
+	for (int i = 0; i < slot->tts_nvalid; i++)
+	{
+		if (!slot->tts_isnull[i] && TupleDescAttr(slot->tts_tupleDescriptor, i)->attlen == -1)
+			bytes += toast_raw_datum_size(slot->tts_values[i]);
+	}
+	return bytes;
+}
 
 static TupleTableSlot *
 next_measured_row(PlanState *subplan)
@@ -34,13 +45,8 @@ next_measured_row(PlanState *subplan)
 	slot = batch->next_row(subplan);
 	if (TupIsNull(slot))
 		return slot;
-	slot_getallattrs(slot);
-	for (int i = 0; i < slot->tts_nvalid; i++)
-	{
-		if (!slot->tts_isnull[i] && TupleDescAttr(slot->tts_tupleDescriptor, i)->attlen == -1)
-			batch->bytes += toast_raw_datum_size(slot->tts_values[i]);
-	}
-	if (batch->bytes <= MAX_BATCH_BYTES)
+	batch->bytes += htable_variable_bytes_of_row(slot);
+	if (batch->bytes <= HTABLE_MAX_BATCH_BYTES)
 		return slot;
 	batch->bytes = 0;
 	foreach(lc, subplan->state->es_insert_pending_result_relations)
@@ -60,7 +66,7 @@ htable_batch_bytes_begin(PlanState *subplan)
 	MemoryContext context = subplan->state->es_query_cxt;
 	BatchBytes *batch;
 
-	if (subplan->ExecProcNodeReal == next_measured_row)
+	if (htable_registry_find(&statements, subplan) != NULL)
 		return;
 	batch = MemoryContextAlloc(context, sizeof(BatchBytes));
 	*batch = (BatchBytes) {.next_row = subplan->ExecProcNodeReal};
@@ -75,5 +81,5 @@ htable_batch_size_for_stored_rows(const HtableModify *modify, int size)
 
 	if ((insert->conflict == NULL && insert->arbiter == NULL) || insert->valued != NIL)
 		return size;
-	return Min(size, 2 + MAX_BATCH_BYTES / Max(get_relation_data_width(modify->mapping->relid, NULL), 1));
+	return Min(size, 2 + HTABLE_MAX_BATCH_BYTES / Max(get_relation_data_width(modify->mapping->relid, NULL), 1));
 }

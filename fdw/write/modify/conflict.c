@@ -30,8 +30,7 @@ struct HtableConflict
 	HtableDecoder *decoder;		/* decodes existing rows, and stores what their UPDATE needs */
 	TupleTableSlot *existing;
 	int			lock_modes;
-	/* Existing rows can be looked up in batches, since no function or trigger can change them. */
-	bool		batches;
+	const char *batch_obstacle; /* Why existing rows must be looked up one by one, or NULL. */
 	bool		has_after_insert_triggers;	/* The relation has AFTER INSERT row triggers. */
 	bool		is_merge;			/* The statement is a MERGE, which computes no row to insert if one exists. */
 	/* The MERGE evaluates some expressions only once it knows whether it inserts or updates. */
@@ -71,19 +70,25 @@ columns_of_statement(const HtableModify *modify, const ModifyTable *plan)
 
 /* ---- begin ---- */
 
-/* May rows be looked up in batches?  Only if no volatile function or trigger can write between two rows. */
-static bool
-can_batch_conflict_lookups(const HtableModify *modify, const ModifyTable *plan)
+/* Rows may be looked up in batches only if no volatile function or trigger can write between two rows. */
+static const char *
+why_updates_need_single_lookups(const HtableModify *modify, const ModifyTable *plan)
 {
-	return htable_enable_insert_buffer && !contain_volatile_functions((Node *) plan->onConflictSet) &&
-		!contain_volatile_functions(plan->onConflictWhere) &&
-		!htable_has_user_trigger(modify->relinfo->ri_RelationDesc, TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE, true);
+	if (!htable_enable_insert_buffer)
+		return "\"htable_fdw.enable_insert_buffer\" is off.";
+	if (modify->insert->conflict->defers_values)
+		return "MERGE computes some values only once it knows whether the row exists.";
+	if (contain_volatile_functions((Node *) plan->onConflictSet) || contain_volatile_functions(plan->onConflictWhere))
+		return "DO UPDATE calls a volatile function.";
+	if (htable_has_user_trigger(modify->relinfo->ri_RelationDesc, TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE, true))
+		return "DO UPDATE fires a row trigger.";
+	return NULL;
 }
 
-bool
-htable_conflict_batches(const HtableConflict *on_conflict_state)
+const char *
+htable_conflict_batch_obstacle(const HtableConflict *on_conflict_state)
 {
-	return on_conflict_state->batches;
+	return on_conflict_state->batch_obstacle;
 }
 
 static void
@@ -101,7 +106,7 @@ begin_update(HtableModify *modify, const ModifyTable *plan, List *returning)
 	if (modify->mode != HTABLE_WRITE_TRANSACTION)
 		htable_refuse_conflict_update(modify, htable_blind_upsert_obstacle(modify, conflict->state, returning));
 	conflict->defers_values = htable_merge_has_deferred_values(plan);
-	conflict->batches = !conflict->defers_values && can_batch_conflict_lookups(modify, plan);
+	conflict->batch_obstacle = why_updates_need_single_lookups(modify, plan);
 	conflict->is_merge = htable_conflict_is_merge(conflict->state);
 	compat_init_generated_for_insert(modify->relinfo, modify->estate);
 	*update = *modify;
@@ -156,6 +161,7 @@ begin_select(HtableModify *modify, const ModifyTable *plan)
 				 errhint("Use ON CONFLICT DO NOTHING, and then SELECT the rows.")));
 	modify->insert->valued = htable_modify_needed_values(modify, read);
 	modify->insert->conflict->decoder = htable_unplanned_decoder(modify->mapping, htable_columns_list(read));
+	modify->insert->conflict->batch_obstacle = "DO SELECT reads each row by itself.";
 }
 
 void
@@ -186,7 +192,7 @@ static rc_row *
 lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 {
 	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
-	htable_route_reserve_batch(modify, keys, *n, modify->insert->conflict->lock_modes);
+	(void) htable_route_reserve_batch(modify, keys, *n, modify->insert->conflict->lock_modes);
 	qsort(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	*n = (int) qunique(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	for (int i = 0; i < *n; i++)

@@ -226,6 +226,8 @@ begin_insert(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *returning,
 	htable_insert_begin(modify, mtstate, returning);
 	if (plan != NULL && plan->onConflictAction != ONCONFLICT_NONE && !modify->insert->skips && !modify->insert->once)
 		htable_conflict_begin(modify, mtstate, returning);
+	if (plan != NULL && plan->onConflictAction != ONCONFLICT_NONE)
+		htable_upsert_batches_begin(modify, mtstate, returning);
 	MemoryContextSwitchTo(caller);
 }
 

@@ -1,0 +1,309 @@
+/*
+ * returning_batches.c
+ *		Runs INSERT ... ON CONFLICT ... RETURNING in batches, which PostgreSQL makes only without RETURNING.
+ *
+ * The subplan is wrapped.  The wrapper takes a batch of its rows, and writes them as the executor's batch would be.
+ * Then it passes the same rows on one by one, and the INSERT's callback only returns what has become of each.
+ *
+ * A batch has consecutive rows of one relation, so that partitions are written and locked in the statement's order.
+ */
+#include "insert_common.h"
+
+#include "access/tupconvert.h"
+#include "executor/execPartition.h"
+#include "executor/executor.h"
+#include "executor/nodeModifyTable.h"
+#include "utils/memutils.h"
+#include "utils/regproc.h"
+
+/* State of a relation whose rows may go in batches. */
+struct HtableReturning
+{
+	TupleDesc	desc;			/* A copy without a reference count, so that its slots need not be dropped. */
+	TupleConversionMap *from_parent;	/* NULL if the subplan's rows have the relation's columns. */
+	int			lock_modes;
+	HtableInsertSlots insert_slots;
+};
+
+typedef struct BatchRow
+{
+	MinimalTuple of_subplan;
+	TupleTableSlot *slot;		/* The proposed row; later the written one, or NULL if it was skipped. */
+} BatchRow;
+
+/* State of one ModifyTable. */
+typedef struct Source
+{
+	ModifyTableState *state;
+	ExecProcNodeMtd next_row;	/* The subplan's own function. */
+	TupleTableSlot *peeked;		/* The subplan's current row, if nobody has taken it yet. */
+	bool		has_ended;
+	TupleTableSlot *passed;		/* Holds the row of the batch that the executor is handling. */
+
+	/* The current batch: */
+	MemoryContext context;
+	List	   *rows;			/* BatchRow * */
+	int			npassed;
+	HtableInsert *written_by;	/* NULL if the rows are left to the executor after all. */
+} Source;
+
+/* Registry of each wrapped subplan's Source. */
+static dlist_head sources = DLIST_STATIC_INIT(sources);
+
+/* Registry of the ModifyTableStates whose callers may stop them after some returned rows, as SPI can. */
+static dlist_head limited_runs = DLIST_STATIC_INIT(limited_runs);
+
+/* ---- the allow-list ---- */
+
+/* Searches the expressions that the relation adds to those of the statement. */
+static Oid
+observer_in_relation(Relation rel)
+{
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	List	   *expressions = NIL;
+
+	for (int i = 0; constr != NULL && i < constr->num_check; i++)
+		expressions = lappend(expressions, stringToNode(constr->check[i].ccbin));
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		if (rel->trigdesc->triggers[i].tgqual != NULL)
+			expressions = lappend(expressions, stringToNode(rel->trigdesc->triggers[i].tgqual));
+	}
+	return htable_observer_in_expression((Node *) expressions);
+}
+
+const char *
+htable_returning_batch_obstacle(const HtableModify *modify, const ModifyTable *plan)
+{
+	const PlannedStmt *statement = modify->estate->es_plannedstmt;
+	Oid			observer;
+
+	if (!htable_enable_returning_batches)
+		return "\"htable_fdw.enable_returning_batches\" is off.";
+	if (modify->mode != HTABLE_WRITE_TRANSACTION || modify->mapping->options->shape != HTABLE_SHAPE_ROW)
+		return "With RETURNING, batches need write mode \"transaction\" and shape \"row\".";
+	if (IsA(outerPlan(plan), Result) && outerPlan(outerPlan(plan)) == NULL)
+		return "The statement has only one row.";
+	if (modify->insert->stamps)
+		return "RETURNING shows the timestamp.";
+	if (statement->hasModifyingCTE)
+		return "The statement has a data-modifying WITH.";
+	if (statement->commandType == CMD_MERGE)
+		return "The RETURNING of a MERGE may show its source.";
+	if (statement->rowMarks != NIL)
+		return "The statement locks the rows that it reads.";
+	if (!htable_find_planned_observer(plan, &observer))
+		return "The statement was planned before htable_fdw was loaded.";
+	if (!OidIsValid(observer))
+		observer = observer_in_relation(modify->relinfo->ri_RelationDesc);
+	if (OidIsValid(observer))
+		return psprintf("Function %s may depend on the rows written so far.", format_procedure(observer));
+	return NULL;
+}
+
+void
+htable_note_limited_run(PlanState *top)
+{
+	if (IsA(top, ModifyTableState) && ((const ModifyTable *) top->plan)->onConflictAction != ONCONFLICT_NONE)
+		htable_registry_add(top->state->es_query_cxt, &limited_runs, top, top);
+}
+
+/* ---- gathering ---- */
+
+/* Returns the subplan's next row without taking it, or NULL at the end. */
+static TupleTableSlot *
+peek_row(Source *source)
+{
+	if (source->peeked == NULL && !source->has_ended)
+	{
+		TupleTableSlot *slot = source->next_row(outerPlanState(source->state));
+
+		source->has_ended = TupIsNull(slot);
+		source->peeked = source->has_ended ? NULL : slot;
+	}
+	return source->peeked;
+}
+
+static TupleTableSlot *
+take_row(Source *source)
+{
+	TupleTableSlot *slot = peek_row(source);
+
+	source->peeked = NULL;
+	return slot;
+}
+
+/* Returns the relation of the subplan's next row.  NULL if that takes no batches, or if there is no row. */
+static HtableModify *
+peek_relation(Source *source)
+{
+	ModifyTableState *state = source->state;
+	ResultRelInfo *relinfo = state->rootResultRelInfo;
+	HtableModify *modify;
+
+	if (peek_row(source) == NULL)
+		return NULL;
+	if (state->mt_partition_tuple_routing != NULL)
+		relinfo = ExecFindPartition(state, relinfo, state->mt_partition_tuple_routing, source->peeked, state->ps.state);
+	if (relinfo->ri_FdwRoutine == NULL || !htable_is_ours(relinfo->ri_FdwRoutine))
+		return NULL;
+	modify = relinfo->ri_FdwState;
+	return modify->insert->returning != NULL && !modify->insert->is_watched ? modify : NULL;
+}
+
+/* Adds a row to the batch, as ExecInsert would pass it to the relation. */
+static void
+gather_row(Source *source, const HtableModify *modify, TupleTableSlot *slot)
+{
+	const HtableReturning *returning = modify->insert->returning;
+	const TupleConstr *constr = RelationGetDescr(modify->relinfo->ri_RelationDesc)->constr;
+	MemoryContext caller = MemoryContextSwitchTo(source->context);
+	BatchRow   *row = palloc_object(BatchRow);
+
+	row->of_subplan = ExecCopySlotMinimalTuple(slot);
+	row->slot = MakeSingleTupleTableSlot(returning->desc, &TTSOpsHeapTuple);
+	source->rows = lappend(source->rows, row);
+	MemoryContextSwitchTo(caller);
+	if (returning->from_parent != NULL)
+		ExecMaterializeSlot(execute_attr_map_slot(returning->from_parent->attrMap, slot, row->slot));
+	else
+		ExecCopySlot(row->slot, slot);
+	row->slot->tts_tableOid = modify->mapping->relid;
+	if (constr != NULL && constr->has_generated_stored)
+		ExecComputeStoredGenerated(modify->relinfo, modify->estate, row->slot, CMD_INSERT);
+	ResetPerTupleExprContext(modify->estate);
+}
+
+static void
+gather_batch(Source *source, HtableModify *modify)
+{
+	Size		bytes = 0;
+	bool		is_full;
+
+	/* A function that is wrongly declared IMMUTABLE gets an error rather than miss these rows. */
+	modify->insert->holds_checked_rows = true;
+	do
+	{
+		TupleTableSlot *slot = take_row(source);
+
+		bytes += htable_variable_bytes_of_row(slot);
+		gather_row(source, modify, slot);
+		is_full = list_length(source->rows) >= modify->insert->batch_size || bytes > HTABLE_MAX_BATCH_BYTES;
+	} while (!is_full && peek_relation(source) == modify);
+	modify->insert->holds_checked_rows = false;
+}
+
+/* ---- writing ---- */
+
+/*
+ * Returns false if other transactions never leave all rows free together.  The batch would then lock them in key order,
+ * and could deadlock where single rows do not.  Arbiters lock in the statement's order.
+ */
+static bool
+reserve_rows(const Source *source, const HtableModify *modify)
+{
+	MemoryContext caller;
+	rc_bytes   *keys;
+	int			n = 0;
+	bool		is_reserved;
+
+	if (modify->insert->arbiter != NULL)
+		return true;
+	caller = MemoryContextSwitchTo(source->context);
+	keys = palloc_array(rc_bytes, list_length(source->rows));
+	foreach_ptr(BatchRow, row, source->rows)
+		keys[n++] = htable_encode_slot_key(modify->mapping, row->slot);
+	is_reserved = htable_route_reserve_batch(modify, keys, n, modify->insert->returning->lock_modes);
+	MemoryContextSwitchTo(caller);
+	return is_reserved;
+}
+
+static void
+write_batch(Source *source, HtableModify *modify)
+{
+	TupleTableSlot **slots = MemoryContextAlloc(source->context, sizeof(TupleTableSlot *) * list_length(source->rows));
+	int			n = 0;
+	int			nwritten;
+	int			next = 0;
+
+	foreach_ptr(BatchRow, row, source->rows)
+		slots[n++] = row->slot;
+	nwritten = modify->insert->returning->insert_slots(modify, slots, n);
+	foreach_ptr(BatchRow, row, source->rows)
+	{
+		if (next < nwritten && row->slot == slots[next])
+			next++;
+		else
+			row->slot = NULL;
+	}
+	source->written_by = modify->insert;
+}
+
+/* Leaves the batch empty if the next row cannot be part of one. */
+static void
+begin_batch(Source *source)
+{
+	HtableModify *modify;
+
+	MemoryContextReset(source->context);
+	source->rows = NIL;
+	source->npassed = 0;
+	source->written_by = NULL;
+	if (htable_registry_find(&limited_runs, source->state) != NULL || (modify = peek_relation(source)) == NULL)
+		return;
+	gather_batch(source, modify);
+	if (list_length(source->rows) > 1 && reserve_rows(source, modify))
+		write_batch(source, modify);
+}
+
+static TupleTableSlot *
+pass_next_row(PlanState *subplan)
+{
+	Source	   *source = htable_registry_find(&sources, subplan);
+	const BatchRow *row;
+
+	if (source->npassed == list_length(source->rows))
+		begin_batch(source);
+	if (source->rows == NIL)
+		return take_row(source);
+	row = list_nth(source->rows, source->npassed++);
+	if (source->written_by != NULL)
+	{
+		source->written_by->row_is_written = true;
+		source->written_by->written_row = row->slot;
+	}
+	return ExecStoreMinimalTuple(row->of_subplan, source->passed, false);
+}
+
+/* ---- begin ---- */
+
+static void
+wrap_subplan(ModifyTableState *state)
+{
+	PlanState  *subplan = outerPlanState(state);
+	Source	   *source = palloc0_object(Source);
+
+	source->state = state;
+	source->next_row = subplan->ExecProcNodeReal;
+	source->passed = ExecInitExtraTupleSlot(state->ps.state, ExecGetResultType(subplan), &TTSOpsMinimalTuple);
+	source->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw rows to return", ALLOCSET_DEFAULT_SIZES);
+	htable_registry_add(CurrentMemoryContext, &sources, subplan, source);
+	ExecSetExecProcNode(subplan, pass_next_row);
+}
+
+void
+htable_returning_batches_begin(HtableModify *modify, ModifyTableState *state, HtableInsertSlots insert_slots)
+{
+	const ResultRelInfo *parent = modify->relinfo->ri_RootResultRelInfo;
+	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
+	HtableReturning *returning = palloc0_object(HtableReturning);
+
+	returning->desc = CreateTupleDescCopy(desc);
+	if (parent != NULL)
+		returning->from_parent = convert_tuples_by_name(RelationGetDescr(parent->ri_RelationDesc), desc);
+	returning->lock_modes = htable_conflict_lock_modes(modify, (const ModifyTable *) state->ps.plan);
+	returning->insert_slots = insert_slots;
+	modify->insert->returning = returning;
+	if (htable_registry_find(&sources, outerPlanState(state)) == NULL)
+		wrap_subplan(state);
+}
