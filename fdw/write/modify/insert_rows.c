@@ -127,7 +127,7 @@ make_insert_change(HtableModify *modify, int row_index, const HtableRowState *st
 		sentinel->since = Max(htable_row_now(PG_INT64_MAX) - mapping->row_ttl, 0);
 	change.net.compared = sentinel;
 	change.net.ncompared = 1;
-	change.state_is_complete = !insert->looks_later && mapping->row_ttl == 0;
+	change.state_is_complete = !insert->looks_later && insert->noted == NULL && mapping->row_ttl == 0;
 	return change;
 }
 
@@ -301,10 +301,14 @@ htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, Htab
 			htable_insert_conflict(modify, order[i]);
 		else if (pending != NULL && htable_pending_has(pending, rows->rows[order[i]].key, HTABLE_NEWEST))
 			changed[nchanged++] = order[i];
+		else if (n == 1 && htable_may_note_key(modify, &rows->rows[order[i]]))
+			htable_note_key(modify, rows->rows[order[i]].key);
 		else if (!modify->insert->looks_later &&
 				 !(n == 1 && pending != NULL && htable_key_is_in_gap(modify, rows->rows[order[i]].key)))
 			others[nothers++] = order[i];
 	}
+	if (n == 1)
+		modify->insert->single_lookups += nothers;
 	read_existing_rows(modify, changed, nchanged, states);
 	for (int i = 0; i < nchanged; i++)
 		check_row_key_is_unused(modify, changed[i], &states[changed[i]]);

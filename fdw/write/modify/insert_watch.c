@@ -102,6 +102,20 @@ htable_send_buffered_inserts(void)
 		(void) try_to_finish_batch(dlist_container(BufferedInsert, node, iter.cur));
 }
 
+void
+htable_check_noted_keys_of_query(const EState *estate)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &buffered_inserts)
+	{
+		HtableModify *modify = dlist_container(BufferedInsert, node, iter.cur)->modify;
+
+		if (modify->estate == estate)
+			htable_check_noted_keys(modify);
+	}
+}
+
 /* A function that reads the table usually does so for the first row, when nothing is collected yet. */
 static void
 end_batches_of_table(Oid relid, CommandId command)
