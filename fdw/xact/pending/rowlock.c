@@ -366,11 +366,16 @@ htable_rowlock_acquire(HtableRowId row, int modes)
 	return htable_rowlock_acquire_within(row, modes, modes == HTABLE_LOCK_KEY_SHARE);
 }
 
+bool
+htable_rowlock_has_locks_without_loan(void)
+{
+	return count_rows_locked_by_xact() + allowance.borrowed < max_row_locks_per_transaction(false);
+}
+
 static bool
 lock_without_loan(HtableRowId row, int modes, bool no_wait)
 {
-	bool		is_below_limit = count_rows_locked_by_xact() + allowance.borrowed <
-		max_row_locks_per_transaction(false);
+	bool		is_below_limit = htable_rowlock_has_locks_without_loan();
 
 	attach_and_purge_lock_table();
 	return lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, no_wait);
