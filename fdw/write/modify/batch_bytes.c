@@ -44,7 +44,10 @@ next_measured_row(PlanState *subplan)
 
 	slot = batch->next_row(subplan);
 	if (TupIsNull(slot))
+	{
+		htable_settle_count_of_rows(subplan->state);
 		return slot;
+	}
 	batch->bytes += htable_variable_bytes_of_row(slot);
 	if (batch->bytes <= HTABLE_MAX_BATCH_BYTES)
 		return slot;

@@ -84,13 +84,19 @@ htable_list_buffered_insert(HtableModify *modify, void (*finish_batch) (HtableMo
 		go_row_by_row(modify);
 }
 
+static bool
+has_unsent_rows(const HtableInsert *insert)
+{
+	return insert->rows.nrows > 0 || insert->sort != NULL;
+}
+
 /* An inner subtransaction must not take the rows of an outer statement, since its rollback would lose them. */
 static bool
 try_to_finish_batch(const BufferedInsert *entry)
 {
-	if (entry->modify->insert->rows.nrows > 0 && entry->begun_in == GetCurrentSubTransactionId())
+	if (has_unsent_rows(entry->modify->insert) && entry->begun_in == GetCurrentSubTransactionId())
 		entry->finish_batch(entry->modify);
-	return entry->modify->insert->rows.nrows == 0;
+	return !has_unsent_rows(entry->modify->insert);
 }
 
 void
@@ -113,6 +119,21 @@ htable_check_noted_keys_of_query(const EState *estate)
 
 		if (modify->estate == estate)
 			htable_check_noted_keys(modify);
+	}
+}
+
+void
+htable_settle_count_of_rows(const EState *estate)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &buffered_inserts)
+	{
+		const BufferedInsert *entry = dlist_container(BufferedInsert, node, iter.cur);
+		const HtableInsert *insert = entry->modify->insert;
+
+		if (entry->modify->estate == estate && insert->counts_later && !insert->awaits)
+			entry->finish_batch(entry->modify);
 	}
 }
 
