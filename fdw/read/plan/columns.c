@@ -40,6 +40,8 @@
  * conditions.
  */
 #define PREFILTER_MIN_ROWS_SENT		1000
+/* The same for a query of large values.  Fewer of them take less time than a second round trip. */
+#define PREFILTER_MIN_DOCUMENTS_SENT	10
 
 #define WHOLE_ROW_VARATTNO_BIT			(0 - FirstLowInvalidHeapAttributeNumber)
 
@@ -460,6 +462,40 @@ prefilter_avoids_large_values(PlannerInfo *root, RelOptInfo *rel, const Bitmapse
 		TWO_STEP_READ_MAX_SELECTIVITY * bytes * htable_cost_rows_read(root, rel, &info->restrictions);
 }
 
+/*
+ * Should a query leave the `selected` columns to a second read, even within a family?  They must have large values
+ * outside the cells of the `tested` ones, and both reads must show one snapshot.
+ */
+static bool
+may_defer_large_values(const HtableMapping *mapping, const Bitmapset *tested, const Bitmapset *selected)
+{
+	const Bitmapset *cells = htable_with_columns_of_same_cells(mapping, selected);
+	const Bitmapset *others = bms_difference(cells, htable_with_columns_of_same_cells(mapping, tested));
+	double		bytes = 0;
+
+	for (int attnum = bms_next_member(others, 0); attnum > 0; attnum = bms_next_member(others, attnum))
+	{
+		const HtableColumn *column = htable_mapping_column(mapping, attnum);
+
+		if (column != NULL && column->kind == HTABLE_COLUMN_CELL && !htable_column_repeats_cell(column))
+			bytes += htable_cost_cell_bytes(mapping, column);
+	}
+	return mapping->has_mvcc && bytes >= HTABLE_MIN_BYTES_OF_LARGE_VALUES;
+}
+
+/* Is HBase expected to send at least `min_rows` rows, most of which PostgreSQL's own quals reject? */
+static bool
+local_quals_reject_most_rows(PlannerInfo *root, RelOptInfo *rel, const List *local, double min_rows)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	double		sent;
+
+	if (local == NIL)
+		return false;
+	sent = htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
+	return sent >= min_rows && rel->rows <= ceil(TWO_STEP_READ_MAX_SELECTIVITY * sent);
+}
+
 List *
 htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding, const Bitmapset *read,
 						 bool changes)
@@ -469,23 +505,25 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 	Bitmapset  *offsets = NULL;
 	Bitmapset  *wanted;
 	HtableMarkerRule rule;
-	double		sent;
 
 	/* With a preliminary read, matching rows are decoded and checked twice, so neither step may have side effects. */
 	if (deciding == NIL || mapping->row_ttl > 0 || htable_mapping_lets_bad_pass(mapping) ||
 		contain_volatile_functions((Node *) local) || has_per_row_subselect((Node *) local, NULL))
 		return NIL;
+	if (!changes && mapping->nfamilies < 2 && !mapping->has_mvcc)
+		return NIL;
 	/* A query's rows may be cached for rescans, in which the quals have other values. */
-	if (!changes && (mapping->nfamilies < 2 || contain_subplans((Node *) local) ||
-					 htable_varies_by_run((Node *) deciding, &rel->relid)))
+	if (!changes && (contain_subplans((Node *) local) || htable_varies_by_run((Node *) deciding, &rel->relid)))
 		return NIL;
 	pull_varattnos((Node *) deciding, rel->relid, &offsets);
 	wanted = varattnos_to_mapped_attnums(mapping, offsets);
 	rule = htable_columns_family_rule(rel, deciding, wanted);
 	if (rule == HTABLE_MARKER_FAMILIES || !prefilter_avoids_large_values(root, rel, wanted, read))
 	{
-		sent = changes && local != NIL ? htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent) : 0;
-		if (sent < PREFILTER_MIN_ROWS_SENT || rel->rows > ceil(TWO_STEP_READ_MAX_SELECTIVITY * sent))
+		if (!changes && !may_defer_large_values(mapping, wanted, htable_columns_wanted(root, rel, deciding)))
+			return NIL;
+		if (!local_quals_reject_most_rows(root, rel, local,
+										  changes ? PREFILTER_MIN_ROWS_SENT : PREFILTER_MIN_DOCUMENTS_SENT))
 			return NIL;
 		rule = marker_rule_for_prefilter(root, rel, deciding, wanted);
 	}
