@@ -8,6 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableCluster;
 use HTableGate;
+use HTableNode qw(eventually);
 use HTableSpread;
 use HTableUtils qw(outcome);
 use Test::More;
@@ -17,16 +18,24 @@ use constant ROWS => HTableSpread::ROWS;
 my $cluster = HTableCluster->new;
 my $t = HTableTest->begin('spread_cluster', bare => 1);
 my %port = reverse %{ $cluster->{parts} };
-my $gate = HTableGate->new('127.0.0.1', [ @port{qw(rs1 rs2)} ], @port{qw(master1 master2 zookeeper)});
-my $s = HTableSpread->new($t, $gate);
-my $pg = $s->{pg};
+my ($gate, $s, $pg);
 
+# Each load gets a new gate, since that does not listen for a killed server again.
 sub declare_on_both_servers
 {
 	my ($name, $options) = @_;
+	$pg->finish if $pg;
+	$gate = HTableGate->new('127.0.0.1', [ @port{qw(rs1 rs2)} ], @port{qw(master1 master2 zookeeper)});
+	$s = HTableSpread->new($t, $gate);
+	$pg = $s->{pg};
 	my $table = $s->declare($name, $options, 9000, 18_000, 27_000);
-	return is($pg->value("SELECT count(DISTINCT server) FROM htable_regions('hbase', '$table')"), 2,
-		"table $name lies on two servers");
+	$cluster->watch_table($table, "$ENV{HTABLE_SANDBOX}/logs/spread_cluster-faults.log");
+	my $is_spread = eventually(sub {
+		$cluster->faults('balance');
+		return $pg->value("SELECT count(DISTINCT port) FROM htable_regions('hbase', '$table')") == 2;
+	});
+	$cluster->finish;
+	return ok($is_spread, "table $name lies on two servers");
 }
 
 declare_on_both_servers('crashed', '');
@@ -44,6 +53,7 @@ for ([ shared => '' ], [ exclusive => ", exclusive 'on'" ])
 		my (undef, $port, undef, $written) = @_;
 		$servers_of_first_batch{$port} = 1 if $written < ROWS / 5;
 		return if $written < ROWS / 2 || $killed;
+		$gate->stop_listening($port);
 		$cluster->kill_part($killed = $cluster->part_at($port));
 		return;
 	});
@@ -56,5 +66,4 @@ for ([ shared => '' ], [ exclusive => ", exclusive 'on'" ])
 
 $pg->finish;
 $t->finish;
-$cluster->finish;
 done_testing();

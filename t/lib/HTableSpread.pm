@@ -85,7 +85,8 @@ sub rows_by_outcome
 	$db->do(q{CREATE TEMP TABLE covered AS SELECT outcome, to_char(i, 'FM00000') COLLATE "C" AS id
 		FROM htable_incomplete_commits, htable_commit_rows(id),
 			generate_series(encode(row_key, 'escape')::int, encode(last_row_key, 'escape')::int) i; ANALYZE covered});
-	my $result = outcome($db, q{SELECT outcome, CASE count(v) WHEN 0 THEN 'none' WHEN count(*) THEN 'all' ELSE 'some' END
+	my $result = outcome($db, q{SELECT outcome,
+		CASE count(v) WHEN 0 THEN 'none' WHEN count(*) THEN 'all' ELSE 'some' END
 		FROM covered LEFT JOIN seen USING (id) GROUP BY 1});
 	$result .= '; ' . outcome($db, "SELECT count(*) = @{[ROWS]} AND count(DISTINCT id) = count(*) FROM covered");
 	$db->do('DROP TABLE covered; SELECT htable_commit_forget(id) FROM htable_incomplete_commits');

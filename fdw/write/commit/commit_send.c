@@ -117,7 +117,8 @@ raise_if_partly_written(const Sending *sending)
 			 errmsg("the transaction was written to HBase in part"),
 			 errdetail("Rows written: %lld, unknown: %lld, not written: %lld. The reason: %s%s%s",
 					   (long long) written, (long long) unknown, (long long) (commit->nrows - written - unknown),
-					   reason->message, reason->detail != NULL ? ". " : "", reason->detail != NULL ? reason->detail : ""),
+					   reason->message, reason->detail != NULL ? ". " : "",
+					   reason->detail != NULL ? reason->detail : ""),
 			 errhint_for_partial_write(commit, reason)));
 }
 
