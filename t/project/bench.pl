@@ -20,9 +20,9 @@ use Bench::Headlines;
 use Bench::Limits;
 use Bench::Plot;
 use Bench::Report;
-use Bench::Rows;
+use Bench::Rounds qw(must_agree take_turns);
 
-sub agree { return eval { Bench::Rows::must_agree('q', @_); 1 } ? 'agree' : $@ }
+sub agree { return eval { must_agree('q', @_); 1 } ? 'agree' : $@ }
 
 # ---- answers ----
 
@@ -32,8 +32,23 @@ like(agree([ fdw => '3|10|city|0.3' ], [ java => '3|11|city|0.3' ]), qr/^differe
 	'another sum is a different answer');
 like(agree([ fdw => '3|10' ], [ java => '3|10|city' ]), qr/^different/, 'so is another number of values');
 like(agree([ fdw => 'a|1' ], [ java => 'b|1' ]), qr/^different/, 'so is another text');
+like(agree([ fdw => '10000000000001' ], [ java => '10000000000002' ]), qr/^different/, 'so is a close integer');
 
 # ---- rounds ----
+
+{
+	my $taken = '';
+	my $turns = take_turns(sides => [qw(a b)], rounds => 2, sample => sub {
+		my ($side, $round) = @_;
+		$taken .= " $side$round";
+		return { ms => $side eq 'a' ? $round : 4, answer => $round };
+	});
+	is($taken, ' a0 b0 b1 a1 a2 b2', 'the sides take turns in going first, and may have a new answer in each round');
+	is_deeply([ $turns->ratios(qw(a b)) ], [ 0.25, 0.5 ], 'a ratio compares the samples of one round');
+	my $changing = sub { +{ answer => $_[1] } };
+	ok(!eval { take_turns(name => 'q', sides => ['a'], rounds => 1, is_steady => 1, sample => $changing); 1 }
+		&& $@ =~ /^different answers/, 'a steady answer may not change between rounds');
+}
 
 # A side that takes the times it is given, one after the other.
 package Given
@@ -75,11 +90,21 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 {
 	# A regression on the published page must not count in the checks below.
 	local %Bench::Limits::regression;
-	is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
-		'the published page shows the recorded figures');
+	is(Bench::Report::markdown(decode_json(text_of("$_.json"))), text_of("$_.md"), "$_.md shows the recorded figures")
+		for qw(latest copy/latest);
 	my @reports = map { decode_json(text_of("$_.json")) } qw(latest copy/latest);
 	my @sources = (text_of('../../README.md'), @reports, text_of('layouts.md'));
 	is(Bench::Headlines::readme(@sources), $sources[0], '... and so does the README');
+
+	# These pages check only the figures that are listed, so a renamed row would lose its limit unnoticed.
+	my %is_measured;
+	for my $row (map { @{ $_->{comparisons} } } @reports)
+	{
+		$is_measured{ Bench::Report::ratio_name($row, $_) } = 1 for keys %{ $row->{ratio} };
+	}
+	$is_measured{ "$_->{name}, " . Bench::Report::place_title($_->{place}) } = 1 for map { @{ $_->{checks} } } @reports;
+	my @listed = grep { /, (?:loopback|proxy)$/ } keys %Bench::Limits::LIMIT, keys %Bench::Limits::GOAL;
+	is(join('; ', grep { !$is_measured{$_} } @listed), '', 'each limit and goal of these pages names a figure');
 
 	my $layouts = $sources[-1];
 	my $headlines = sub {
@@ -113,19 +138,22 @@ sub outcome
 }
 
 %Bench::Limits::LIMIT = ('q / Java, loopback' => 'at most 0.5', 'growth, loopback' => 'at most 4.6',
-	rate => 'at least 100', shown => 'none', 'q / local table, loopback' => 'none');
+	rate => 'at least 100');
+%Bench::Limits::GOAL = (shown => 'at most 1');
 is(outcome(sub { Bench::Limits::checked('rate', 100) }), '0 ', 'a rate that reaches its lower limit keeps it');
-is(outcome(sub { Bench::Limits::checked('shown', 1e9) }), '0 ', 'a figure with the limit "none" is not judged');
+is(outcome(sub { Bench::Limits::checked('shown', 1e9) }), '0 ', 'a figure with only a goal fails no run');
+Bench::Limits::goal_lines();
 is(outcome(sub { Bench::Limits::checked('rate', 99) }), "2 regression: rate: 99, but the limit is at least 100\n",
 	'a lower rate is a regression, and fails the run');
-ok(!eval { Bench::Limits::checked('renamed', 1); 1 }, 'a figure without a limit is an error');
+ok(!eval { Bench::Limits::checked('renamed', 1); 1 }, 'to check a figure that is not listed is an error');
 {
 	local $Bench::Limits::GOAL{rate} = 'at least 200';
 	local $Bench::Limits::LIMIT{'rate, slow'} = 'at least 10';
 	is(outcome(sub { Bench::Limits::checked('rate', @$_) for [200], [ 10, 'slow' ] }), '0 ',
 		'a missed goal is no regression, and a line may have its own limit');
-	like(join('', Bench::Limits::missed_goals()), qr/--- \|\| rate, slow \| at least 200 \|$/,
-		'... but the page lists it');
+	is_deeply([ grep { /rate/ } Bench::Limits::goal_lines() ],
+		[ '| rate | 200.00 | at least 200 | met |', '| rate, slow | 10.00 | at least 200 | missed |' ],
+		'the page shows each figure beside its goal');
 }
 Bench::Limits::apply_if(0);
 is(outcome(sub { Bench::Limits::checked('rate', 99) }), '0 ', 'a run with other sizes is not judged');

@@ -11,6 +11,7 @@ use List::Util qw(max min);
 
 use Bench::Fdw;
 use Bench::Measure qw(median spread peak_kb);
+use Bench::Rounds qw(must_agree take_turns);
 use Bench::Rows;
 
 my $SCAN = 'SELECT count(name), sum(age), max(city), sum(score) FROM';
@@ -43,18 +44,14 @@ sub budget
 	for my $row (grep { $_->{name} !~ /5 000/ } Bench::Rows::comparisons('near', $run->{rows}, []))
 	{
 		my $work = $row->{sides}[1]{sql} ? $row->{sides}[1] : $point;
-		my @ratios;
-		for my $round (0 .. max($run->{rounds}, MIN_BUDGET_ROUNDS) + 1)
-		{
-			my @ms;
-			for my $is_limited ($round % 2, 1 - $round % 2)
-			{
-				$side->db->do('SET htable_fdw.examined_rows_limit = ' . ($is_limited ? 2 * $run->{rows} : -1));
-				($ms[$is_limited]) = $side->perform($work);
-			}
-			push @ratios, $ms[1] / $ms[0] if $round > 1;
-		}
-		push @results, { name => "under a budget, $row->{name}", value => median(@ratios), unit => 'times as long' };
+		my %budget = (none => -1, ample => 2 * $run->{rows});
+		my $turns = take_turns(sides => [qw(none ample)], rounds => max($run->{rounds}, MIN_BUDGET_ROUNDS),
+			warm_up => 2, sample => sub {
+				$side->db->do("SET htable_fdw.examined_rows_limit = $budget{ $_[0] }");
+				return { ms => ($side->perform($work))[0] };
+			});
+		push @results,
+			{ name => "under a budget, $row->{name}", value => $turns->ratio('ample', 'none'), unit => 'times as long' };
 	}
 	$side->db->disconnect;
 	return @results;
@@ -75,21 +72,23 @@ sub one_region
 sub first_query
 {
 	my ($run, $place) = @_;
-	my $query = sprintf("SELECT name FROM t WHERE id = 'r%09d'", 7);
-	my (@first, @warm);
-	for my $round (0 .. 2 * $run->{rounds})
-	{
-		my $side = Bench::Fdw->connect($place);
+	my $turns = first_queries($place, 2 * $run->{rounds}, 1);
+	return { value => $turns->median($place, 'first') - $turns->median($place, 'warm'), unit => 'ms above a warm one',
+		detail => { map { ("${_}_ms" => $turns->spread($place, $_)) } qw(first warm) } };
+}
+
+# Returns rounds with the ms of the "first" query of a new session in the schema, and of a "warm" one.
+sub first_queries
+{
+	my ($schema, $rounds, $warm_up) = @_;
+	my $query = "SELECT name FROM t WHERE id = 'r000000007'";
+	return take_turns(sides => [$schema], rounds => $rounds, warm_up => $warm_up, sample => sub {
+		my $side = Bench::Fdw->connect($schema);
 		$side->db->do('SELECT 1');
-		my $first = $side->milliseconds($query);
-		my @again = map { $side->milliseconds($query) } 1 .. 5;
+		my ($first, @again) = map { $side->milliseconds($query) } 0 .. 5;
 		$side->db->disconnect;
-		next if $round == 0;
-		push @first, $first;
-		push @warm, median(@again);
-	}
-	return { value => median(@first) - median(@warm), unit => 'ms above a warm one',
-		detail => { first_ms => spread(@first), warm_ms => spread(@warm) } };
+		return { first => $first, warm => median(@again) };
+	});
 }
 
 # Rows are thrown away by a cursor's MOVE, so only the scan itself can grow.
@@ -111,22 +110,19 @@ sub memory
 		detail => { peak_mb => $after / 1024 } };
 }
 
-# Statements in turns: what each answered, always, and its ms.
-sub in_turns
+# Scans the tables in turns.  Returns the rounds, and each table's answer, which must not change.
+sub scan_in_turns
 {
-	my ($side, $rounds, @sql) = @_;
-	my @work = map { { sql => $_ } } @sql;
-	my (@ms, @answer);
-	for my $round (-1 .. $rounds - 1)
-	{
-		for my $i (0 .. $#work)
-		{
-			my ($ms, $answer) = $side->perform($work[$i]);
-			push @{ $ms[$i] }, $ms if $round >= 0;
-			Bench::Rows::must_agree($sql[$i], [ before => $answer[$i] //= $answer ], [ now => $answer ]);
-		}
-	}
-	return (\@answer, @ms);
+	my ($side, $rounds, @tables) = @_;
+	my %work = map { $_ => { sql => "$SCAN $_" } } @tables;
+	my %answer;
+	my $turns = take_turns(sides => \@tables, rounds => $rounds, sample => sub {
+		my ($table) = @_;
+		my ($ms, $answer) = $side->perform($work{$table});
+		must_agree("$SCAN $table", [ before => $answer{$table} //= $answer ], [ now => $answer ]);
+		return { ms => $ms };
+	});
+	return ($turns, %answer);
 }
 
 sub growth
@@ -135,9 +131,9 @@ sub growth
 	my (@ratio, @runs);
 	for (1 .. 3)
 	{
-		my (undef, $quarter, $whole) = in_turns($run->{near}, 3, "$SCAN quarter", "$SCAN t");
-		push @ratio, median(@$whole) / median(@$quarter);
-		push @runs, { quarter_ms => spread(@$quarter), whole_ms => spread(@$whole) };
+		my ($turns) = scan_in_turns($run->{near}, 3, qw(quarter t));
+		push @ratio, $turns->median('t') / $turns->median('quarter');
+		push @runs, { quarter_ms => $turns->spread('quarter'), whole_ms => $turns->spread('t') };
 	}
 	return { value => max(@ratio), unit => 'x the time, the worst of three runs',
 		detail => { runs => \@runs } };
@@ -146,11 +142,10 @@ sub growth
 sub many_regions
 {
 	my ($run) = @_;
-	my ($answer, $few, $many) = in_turns($run->{near}, $run->{rounds}, "$SCAN t", "$SCAN many");
-	Bench::Rows::must_agree('64 regions', [ few => $answer->[0] ], [ many => $answer->[1] ]);
-	return { value => median(map { $many->[$_] / $few->[$_] } 0 .. $#$few),
-		unit => "x the time of $run->{regions} regions",
-		detail => { few_ms => spread(@$few), many_ms => spread(@$many) } };
+	my ($turns, %answer) = scan_in_turns($run->{near}, $run->{rounds}, qw(t many));
+	must_agree('64 regions', [ few => $answer{t} ], [ many => $answer{many} ]);
+	return { value => $turns->ratio('many', 't'), unit => "x the time of $run->{regions} regions",
+		detail => { few_ms => $turns->spread('t'), many_ms => $turns->spread('many') } };
 }
 
 # The proxy counts bytes: the share is of what a scan of the whole table receives.
@@ -181,8 +176,9 @@ sub partitions
 	my ($run, $place) = @_;
 	my $side = $run->{$place};
 	$run->{tables}->declare_partitions($side->db, $place);
-	my ($answer, @ms) = in_turns($side, $run->{rounds}, map { "$SCAN $_" } qw(parts low high));
-	my ($both, @each) = map { (split(/\|/))[0] } @$answer;
+	my ($turns, %answer) = scan_in_turns($side, $run->{rounds}, qw(parts low high));
+	my ($both, @each) = map { (split(/\|/))[0] } @answer{qw(parts low high)};
+	my @ms = map { [ $turns->figures($_) ] } qw(parts low high);
 	die "different answers to partitions: $both rows, $each[0] and $each[1] alone\n"
 		if $both != $each[0] + $each[1];
 	my $plan = $side->plan({ sql => "$SCAN parts" });
@@ -197,23 +193,16 @@ sub planning
 {
 	my ($run) = @_;
 	my $db = $run->{near}->db;
-	my %ms;
 	# PostgreSQL compiles such a condition for seconds, and planning is slow in what that leaves of the heap
 	$db->do('SET jit = off');
-	for my $ranges (800, 8000)
-	{
-		my $or = join ' OR ', map { sprintf "id BETWEEN 'r%09d' AND 'r%09d'", $_ * 100, $_ * 100 + 10 } 1 .. $ranges;
-		for my $round (-1 .. $run->{rounds} - 1)
-		{
-			my $lines = $db->selectcol_arrayref("EXPLAIN (SUMMARY) SELECT FROM t WHERE $or");
-			my ($ms) = map { /Planning Time: ([\d.]+)/ } @$lines;
-			push @{ $ms{$ranges} }, $ms if $round >= 0;
-		}
-	}
+	my $turns = take_turns(sides => [ 800, 8000 ], rounds => $run->{rounds}, sample => sub {
+		my $or = join ' OR ', map { sprintf "id BETWEEN 'r%09d' AND 'r%09d'", $_ * 100, $_ * 100 + 10 } 1 .. $_[0];
+		my $lines = $db->selectcol_arrayref("EXPLAIN (SUMMARY) SELECT FROM t WHERE $or");
+		return { ms => (map { /Planning Time: ([\d.]+)/ } @$lines)[0] };
+	});
 	$db->do('RESET jit');
-	my ($few, $many) = map { median(@{ $ms{$_} }) } 800, 8000;
-	return ({ value => $few, unit => 'ms', detail => { planning_ms => spread(@{ $ms{800} }) } },
-		{ name => 'planning an OR of 8000 ranges', value => $many, unit => 'ms', detail => { planning_ms => spread(@{ $ms{8000} }) } });
+	return map { +{ name => "planning an OR of $_ ranges", value => $turns->median($_), unit => 'ms',
+		detail => { planning_ms => $turns->spread($_) } } } 800, 8000;
 }
 
 1;

@@ -1,41 +1,22 @@
 # Compare.pm - one comparison: all sides in turns, medians and ratios.
-#
-# A ratio is that of samples of one round, taken one after the other, so that what
-# slows the machine for a while slows both; the median is over the rounds.
 package Bench::Compare;
 use strict;
 use warnings;
 
-use List::Util qw(max pairkeys pairs);
+use List::Util qw(max pairkeys);
 
 use Bench::Measure qw(spread);
-use Bench::Rows;
+use Bench::Rounds qw(take_turns);
 
 use constant WARM_UP => 2;	# rounds: the JVMs compile, the servers' cache fills
 
-# All sides in turns; the samples of each.
-sub take_turns
+sub sample
 {
-	my ($row, $side, $rounds) = @_;
-	my %samples;
-	my $proven;
-	for my $round (-WARM_UP .. $rounds - 1)
-	{
-		my @answers;
-		for my $pair (grep { $side->{ $_->[0] } } pairs @{ $row->{sides} })
-		{
-			my ($name, $work) = @$pair;
-			$row->{before}->($side, $name) if $row->{before};
-			my $sample = $side->{$name}->sample($work, $row->{per});
-			my $answer = delete $sample->{answer};
-			$answer = $row->{answer}->($side, $name) if $row->{answer};
-			push @answers, [ $name => $answer ] if defined $answer;
-			push @{ $samples{$name} }, $sample if $round >= 0;
-		}
-		$proven //= $answers[0];
-		Bench::Rows::must_agree($row->{name}, $proven, @answers) if $proven;
-	}
-	return \%samples;
+	my ($row, $side, $name) = @_;
+	$row->{before}->($side, $name) if $row->{before};
+	my $sample = $side->{$name}->sample({ @{ $row->{sides} } }->{$name}, $row->{per});
+	$sample->{answer} = $row->{answer}->($side, $name) if $row->{answer};
+	return $sample;
 }
 
 sub compare
@@ -43,19 +24,14 @@ sub compare
 	my ($row, $side, $place, $rounds) = @_;
 	$row->{check}->($side) if $row->{check};
 	$rounds = max($rounds, $row->{least_rounds} // ());
-	my $samples = take_turns($row, $side, $rounds);
-	my %result = (name => $row->{name}, place => $place, per => $row->{per}, rounds => $rounds,
-		order => [grep { $samples->{$_} } pairkeys @{ $row->{sides} }]);
-	for my $name (@{ $result{order} })
+	my @order = grep { $side->{$_} } pairkeys @{ $row->{sides} };
+	my $turns = take_turns(name => $row->{name}, sides => \@order, keeps_order => 1, is_steady => 1, rounds => $rounds,
+		warm_up => $row->{warm_up} // WARM_UP, sample => sub { sample($row, $side, $_[0]) });
+	my %result = (name => $row->{name}, place => $place, per => $row->{per}, rounds => $rounds, order => \@order);
+	for my $name (@order)
 	{
-		my @all = @{ $samples->{$name} };
-		for my $figure (sort keys %{ $all[0] })
-		{
-			$result{sides}{$name}{$figure} = spread(map { $_->{$figure} } @all);
-		}
-		next if $name eq 'fdw';
-		my $ours = $samples->{fdw};
-		$result{ratio}{$name} = spread(map { $ours->[$_]{ms} / $all[$_]{ms} } 0 .. $#all);
+		$result{sides}{$name}{$_} = $turns->spread($name, $_) for keys %{ $turns->first_sample($name) };
+		$result{ratio}{$name} = spread($turns->ratios('fdw', $name)) if $name ne 'fdw';
 	}
 	$result{plan} = $side->{fdw}->plan({ @{ $row->{sides} } }->{fdw}) if $row->{sides}[1]{sql};
 	return \%result;

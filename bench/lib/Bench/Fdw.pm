@@ -7,20 +7,18 @@ use strict;
 use warnings;
 use parent 'Bench::Side';
 
-use DBI;
 use File::Temp;
 use List::Util qw(sum0);
 use Time::HiRes qw(sleep);
 
 use Bench::Measure qw(now parent_of process_cpu reaped_cpu);
+use Bench::Servers qw(session);
 
 # SCHEMA holds foreign tables of the server that is near, or far (behind a proxy).
 sub connect
 {
 	my ($class, $schema, $proxy) = @_;
-	my $db = DBI->connect('dbi:Pg:', '', '',
-		{ RaiseError => 1, PrintError => 0, AutoCommit => 1 });
-	$db->do('SET client_min_messages = error');
+	my $db = session();
 	# one backend: on a machine that has the servers too, workers only take cores from them
 	$db->do('SET max_parallel_workers_per_gather = 0');
 	$db->do("SET search_path = $schema");

@@ -3,7 +3,8 @@ package Bench::Joins;
 use strict;
 use warnings;
 
-use Bench::Measure qw(median now spread);
+use Bench::Measure qw(now);
+use Bench::Rounds qw(take_turns);
 
 use constant KEYS => 10_000;
 
@@ -39,24 +40,19 @@ sub compare
 	my @keys = map { sprintf 'r%09d', $_ * 7919 % $run->{rows} } 1 .. KEYS;
 	want($db, \@keys);
 	my $list = $db->prepare("$ALL t WHERE id = ANY (\$1)");
-	my %ms;
-	for my $round (-1 .. $run->{rounds} - 1)
-	{
-		for my $kind ('list', sort keys %query)
-		{
-			my $begin = now();
-			if ($kind eq 'list') { $list->execute(\@keys); $list->fetchall_arrayref }
-			else { $db->selectall_arrayref($query{$kind}) }
-			push @{ $ms{$kind} }, now() - $begin if $round >= 0;
-		}
-	}
+	my $turns = take_turns(sides => [ 'list', sort keys %query ], rounds => $run->{rounds}, sample => sub {
+		my ($kind) = @_;
+		my $begin = now();
+		$db->selectall_arrayref($kind eq 'list' ? ($list, undef, \@keys) : $query{$kind});
+		return { ms => now() - $begin };
+	});
 	my $plan = join "\n", @{ $db->selectcol_arrayref("EXPLAIN $query{inner}") };
 	die "the join looks nothing up: $plan\n" if $plan !~ /HBase Lookup Join/;
 	return map {
 		my $kind = $_;
 		{ name => KEYS =~ s/(?=...$)/ /r . " rows joined by key, $kind",
-			value => median(@{ $ms{$kind} }) / median(@{ $ms{list} }), unit => 'x the time of a list of the keys',
-			detail => { "${kind}_ms" => spread(@{ $ms{$kind} }), list_ms => spread(@{ $ms{list} }) } }
+			value => $turns->ratio($kind, 'list'), unit => 'x the time of a list of the keys',
+			detail => { "${kind}_ms" => $turns->spread($kind), list_ms => $turns->spread('list') } }
 	} sort keys %query;
 }
 

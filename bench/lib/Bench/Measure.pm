@@ -11,7 +11,7 @@ use List::Util qw(max min);
 use POSIX qw(sysconf strftime _SC_CLK_TCK);
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
-our @EXPORT_OK = qw(now median spread process_cpu reaped_cpu parent_of peak_kb peak_reset private_mb machine);
+our @EXPORT_OK = qw(now median spread process_cpu thread_cpu reaped_cpu parent_of peak_kb peak_reset private_mb machine);
 
 my $TICKS = sysconf(_SC_CLK_TCK);
 
@@ -48,6 +48,9 @@ sub process_cpu
 	my @field = stat_of(@_);
 	return ($field[11] + $field[12]) / $TICKS;
 }
+
+# The same for a process with one thread, exact to the nanosecond.
+sub thread_cpu { return first_match("/proc/$_[0]/schedstat", qr/^(\d+)/) / 1e9 }
 
 # That of its children which have ended: a postmaster's sessions and workers.
 sub reaped_cpu

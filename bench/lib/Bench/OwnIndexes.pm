@@ -7,8 +7,8 @@ use warnings;
 
 use List::Util qw(pairs uniq);
 
-use Bench::Limits;
-use Bench::Measure qw(machine median now);
+use Bench::Harness qw(head row setting write_results);
+use Bench::Measure qw(median now);
 use Bench::PhoenixSql;
 use Bench::Report;
 use HTableTest;
@@ -16,7 +16,6 @@ use HTableTest;
 use constant {
 	ROWS => 40_000,
 	ROUNDS => 5,
-	SECONDS => 240,          # with the start of the servers, a run stays within five minutes
 	MATCHES => 10,
 	STATEMENTS => 100,       # one-row statements in one sample
 	SEARCHES => 25,          # fewer, since each scans the table if there is no index
@@ -195,39 +194,31 @@ sub cell
 	return q{} if !$samples[0]{$name};
 	my $time = Bench::Report::milliseconds(median(map { $_->{$name} } @samples));
 	return $time if !$base || !$samples[0]{$base};
-	my $limit = $name eq 'plain index' && $line =~ /^(?:INSERT|UPDATE of the)/ && "own indexes, $line / no index";
-	return sprintf '%s (%.2f)', $time,
-		Bench::Limits::checked($limit, median(map { $_->{$name} / $_->{$base} } @samples));
+	return sprintf '%s (%.2f)', $time, median(map { $_->{$name} / $_->{$base} } @samples);
 }
 
-sub row { my (@cells) = @_; return '| ' . join(' | ', @cells) . ' |' }
-
-# Measures, and writes own-indexes.md.  The options are command, rows, rounds, seconds and results.
+# Measures, and writes own-indexes.md.  The options are rows and rounds, which may be undefined, and seconds.
 sub run
 {
-	my %option = (rows => ROWS, rounds => ROUNDS, seconds => SECONDS, @_);
-	my ($machine, $deadline) = (machine(), now() + 1000 * $option{seconds});
-	$rows = $option{rows};
-	Bench::Limits::apply_if($rows == ROWS);
+	my (%option) = @_;
+	my $deadline = now() + 1000 * $option{seconds};
+	$rows = $option{rows} // ROWS;
 	$t = HTableTest->begin('bench_own_indexes', backups => 'take');
 	$db = $t->connect;
 	$phoenix = Bench::PhoenixSql->start(TIMEOUT_MS, 'phoenix.index.population.wait.time=0');
 	load();
-	my @rounds = rounds($option{rounds}, $deadline);
-	my %version = Bench::Report::versions($db);
+	my @rounds = rounds($option{rounds} // ROUNDS, $deadline);
 	$phoenix->must('DROP TABLE own.source');
 	$phoenix->stop;
 	$db->disconnect;
 	$t->finish;
-	return Bench::Report::write_page("$option{results}/own-indexes.md",
-		"Measured $machine->{date} by `$option{command}` with $version{release}.", q{},
-		"Each table has $rows rows, of which a search finds @{[MATCHES]}. Figures are ms per statement, and in"
-		. ' parentheses multiples of the same system without an index.'
-		. " They are medians of @{[scalar @rounds]} alternating rounds, after one that warms the servers."
-		. " PostgreSQL $version{postgresql}, HBase $version{hbase}, Phoenix $version{phoenix},"
-		. " $machine->{cores} cores ($machine->{processor}), load $machine->{load_at_start} at the start.", q{},
-		row('statement', map { $_->{name} } @SIDES), row(('---') x (1 + @SIDES)),
-		map { my $line = $_; row($line, map { cell($line, $_, @rounds) } @SIDES) } sort keys %{ $rounds[0] });
+	my @lines = map { my $line = $_; row($line, map { cell($line, $_, @rounds) } @SIDES) } sort keys %{ $rounds[0] };
+	return write_results(name => 'own-indexes', method => 'own-indexes',
+		about => "Each table has $rows rows, of which a search finds @{[MATCHES]}. Figures are ms per statement, and in"
+			. ' parentheses multiples of the same system without an index.'
+			. " They are medians of @{[scalar @rounds]} alternating rounds, after one that warms the servers."
+			. " Phoenix has version @{[ setting()->{phoenix} ]}.",
+		lines => [ head('statement', map { $_->{name} } @SIDES), @lines ]);
 }
 
 1;

@@ -8,35 +8,38 @@ use List::Util qw(pairs);
 use Time::HiRes qw(sleep);
 
 use Bench::Backups;
-use Bench::Measure qw(now);
-use HTableUtils qw(text_of);
+use Bench::Release qw(metered metered_write);
+use Bench::Servers qw(drop_tables pgbench);
 
-use constant { REGIONS => 4, SESSIONS => 8, STATEMENTS => 150 };
+use constant { REGIONS => 4, SESSIONS => 8, STATEMENTS => 150, PGBENCH_TRANSACTIONS => 800 };
 
 # Seconds to wait for cells to age.  Cells count as old after a second, and are then written without a timestamp.
 use constant AGEING_S => 1.1;
 
 my $table = "bench_release_writes_$$";
+my $marker = "row_marker 'f:_'";
+my $through = "$marker, write_mode 'through'";
 
 # Creates the HBase table and its foreign tables.  A statement on t first reads the integer n to preserve its stored
 # representation.  In u the same cell is text, which has only one representation.
 sub create_table
 {
 	my ($pg, $options, $has_endpoint, @splits) = @_;
-	$pg->run(qq{SELECT htable_create_table('hbase', '$table', '{"f": {}, ":multirow": false}',}
-		. qq{ '{@{[ join ',', @splits ]}}')});
-	$pg->run("SELECT htable_set_endpoint('hbase', '$table', 'multirow')") if $has_endpoint;
+	my $families = $has_endpoint ? '"f"' : '{"f": {}, ":multirow": false}';
+	my $all_options = join ', ', "table_name '$table', family 'f'", $options || ();
+	$pg->run("SELECT htable_create_table('hbase', '$table', '$families', '{@{[ join ',', @splits ]}}')");
 	$pg->db->disconnect;
 	my %columns = (t => 'n int', u => 'n text', timed => q{at timestamptz OPTIONS (column ':timestamp'), n text});
 	return $pg->run(map { qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C",
 		$columns{$_}, name text, note text)
-		SERVER hbase OPTIONS (table_name '$table', family 'f', row_marker 'f:_', $options); TABLE $_} } keys %columns);
+		SERVER hbase OPTIONS ($all_options); TABLE $_} } keys %columns);
 }
 
 sub drop_table
 {
 	my ($pg) = @_;
-	return $pg->run("DROP FOREIGN TABLE t, u, timed; SELECT htable_drop_table('hbase', '$table', true)");
+	$pg->run('DROP FOREIGN TABLE t, u, timed');
+	return drop_tables($pg->db, 'hbase', $table);
 }
 
 # ---- many rows ----
@@ -58,12 +61,8 @@ sub many_rows
 	{
 		my ($name, $sql) = @$_;
 		sleep AGEING_S if $name =~ /old rows/;
-		my $begin = now();
-		$pg->db->do($sql =~ s/#/$rows/r) == $rows or die "$name has not written $rows rows\n";
-		push @figures, [ $name, now() - $begin ];
+		push @figures, $name => metered_write($pg, $sql =~ s/#/$rows/r, $rows);
 	}
-	my %kb = text_of('/proc/' . $pg->db->{pg_pid} . '/status') =~ /^(\w+):\s+(\d+) kB/mg;
-	push @figures, [ 'peak memory without shared, MB', ($kb{VmHWM} - $kb{RssShmem}) / 1024 ] if $options =~ /exclusive/;
 	drop_table($pg);
 	return @figures;
 }
@@ -87,11 +86,8 @@ sub one_row
 		my ($name, $sql) = @$_;
 		my $script = File::Temp->new;
 		$script->printflush("\\set v random(1, 1000000000)\n$sql\n");
-		my $said =
-			qx{pgbench -n -c @{[SESSIONS]} -t @{[STATEMENTS]} -f $script -h $pg->{home} -p 5432 -U postgres app 2>&1};
-		my ($rate) = $said =~ /^tps = ([\d.]+)/m;
-		die "$name has failed:\n$said" if $? || $said =~ /failed transactions: [1-9]/;
-		push @figures, [ $name, 1000 * SESSIONS * STATEMENTS / $rate ];
+		push @figures, $name => metered($pg,
+			sub { pgbench($pg->db, '-n -c', SESSIONS, '-t', STATEMENTS, "-f $script") }, SESSIONS * STATEMENTS);
 	}
 	drop_table($pg);
 	return @figures;
@@ -104,7 +100,7 @@ sub small_transactions
 	my ($pg) = @_;
 	my ($debit, $credit) = (q{UPDATE t SET n = n - 1 WHERE k = 'a#'}, q{UPDATE t SET n = n + 1 WHERE k = 'z#'});
 	my @figures;
-	create_table($pg, "write_mode 'transaction'", 0, 'm');
+	create_table($pg, $marker, 0, 'm');
 	$pg->run('CREATE TABLE IF NOT EXISTS booked (n int)',
 		"INSERT INTO t SELECT side || i, 0 FROM unnest('{a,z}'::text[]) side, generate_series(1, @{[STATEMENTS]}) i");
 	for ([ 'one row', $debit ], [ 'two rows', "$debit; $credit" ],
@@ -112,68 +108,59 @@ sub small_transactions
 	{
 		my ($name, $sql) = @$_;
 		sleep AGEING_S;
-		my ($db, $begin) = ($pg->db, now());
-		$db->do($sql =~ s/#/$_/gr) for 1 .. STATEMENTS;
-		push @figures, [ $name, (now() - $begin) / STATEMENTS ];
+		my $db = $pg->db;
+		push @figures, $name => metered($pg, sub { $db->do($sql =~ s/#/$_/gr) for 1 .. STATEMENTS }, STATEMENTS);
 	}
 	drop_table($pg);
 	return @figures;
 }
 
 # Runs pgbench's own script on moved tables with backups.  Its history has no key, and stays local.
-sub pgbench
+sub pgbench_script
 {
 	my ($pg) = @_;
-	my ($where, @names) = ("-h $pg->{home} -p 5432 -U postgres app 2>&1", qw(accounts tellers branches));
+	my @names = qw(accounts tellers branches);
 	my @figures;
-	qx{pgbench -i $where};
+	pgbench($pg->db, '-i');
 	Bench::Backups::take($pg->db);
 	$pg->run("SELECT htable_move('pgbench_$_', 'hbase', '${table}_$_')") for @names;
 	for my $clients (1, 4)
 	{
-		my ($rate) = qx{pgbench -n -c $clients -T 3 $where} =~ /^tps = ([\d.]+)/m;
-		die "pgbench has failed\n" if $?;
-		push @figures, [ "a transaction, -c $clients", 1000 / $rate ];
+		push @figures, "a transaction, -c $clients" => metered($pg,
+			sub { pgbench($pg->db, '-n -c', $clients, '-t', PGBENCH_TRANSACTIONS / $clients) }, PGBENCH_TRANSACTIONS);
 	}
 	Bench::Backups::end($pg->db, 'hbase');
-	$pg->run("DROP FOREIGN TABLE pgbench_$_", "SELECT htable_drop_table('hbase', '${table}_$_', true)") for @names;
+	$pg->run("DROP FOREIGN TABLE pgbench_$_") for @names;
+	drop_tables($pg->db, 'hbase', "${table}_%");
 	return @figures;
 }
 
 # ---- the workloads ----
 
-sub of_size
-{
-	my ($rows) = @_;
-	my @groups = ([ "$rows rows, plain Puts", "write_mode 'through', insert_mode 'upsert'", 0, @exact[ 0, 1 ] ],
-		[ "$rows rows, through with the endpoint", "write_mode 'through'", 1, @exact ],
-		[ "$rows rows, through", "write_mode 'through'", 0, @blind ],
-		[ "$rows rows, recommended configuration", "write_mode 'transaction', encoding 'postgres'", 1, @exact ],
-		# Release 1.11 has no mvcc for a table in cells.
-		[ "$rows rows, exclusive", "write_mode 'transaction', encoding 'postgres', exclusive 'true', mvcc 'off'", 1,
-			@exact ]);
-	for my $has_endpoint (0, 1)
-	{
-		my @head = ("$rows rows, transaction" . ($has_endpoint ? ' with the endpoint' : q{}),
-			"write_mode 'transaction'", $has_endpoint);
-		push @groups, [ @head, @exact[ 0 .. 3 ], @adding, @exact[ 4, 5 ] ], [ @head, @blind ];
-	}
-	return map { my ($name, @how) = @$_; [ $name, sub { many_rows($_[0], $rows, @how) } ] } @groups;
-}
+# Each has a name, the tables' options, whether the HBase table has the endpoint, and the statements.
+my @large = (
+	[ 'defaults', q{}, 1, @exact ],
+	[ 'plain Puts', "$through, insert_mode 'upsert'", 0, @exact[ 0, 1 ] ],
+	[ 'through with the endpoint', $through, 1, @exact ],
+	[ 'through', $through, 0, @blind ],
+	[ 'recommended configuration', "$marker, encoding 'postgres'", 1, @exact ],
+	[ 'exclusive', "$marker, encoding 'postgres', exclusive 'true'", 1, @exact ],
+	[ 'marker', $marker, 0, @exact[ 0 .. 3 ], @adding, @exact[ 4, 5 ] ],
+	[ 'marker', $marker, 0, @blind ],
+	[ 'marker and endpoint', $marker, 1, @exact[ 0 .. 3 ], @adding, @exact[ 4, 5 ] ],
+	[ 'marker and endpoint', $marker, 1, @blind ]);
 
-my @hot_groups = map {
-	my $mode = $_;
-	[ SESSIONS . " sessions on one row, $mode", sub {
-		one_row($_[0], "write_mode '$mode'", @hot,
-			$mode eq 'transaction' ? (counter => q{UPDATE t SET n = n + 1 WHERE k = 'hot'}) : ());
-	} ]
-} qw(through transaction);
-
-# Returns a name and a function for each workload.  The function returns a name and the ms for each statement.
+# Returns the workloads, as bench/last-release describes them.  A large write has these rows.
 sub workloads
 {
 	my ($rows) = @_;
-	return of_size($rows), @hot_groups, [ 'small transactions', \&small_transactions ], [ pgbench => \&pgbench ];
+	my $counter = q{UPDATE t SET n = n + 1 WHERE k = 'hot'};
+	return (
+		(map { my ($name, @how) = @$_; [ "$rows rows, $name", sub { many_rows($_[0], $rows, @how) } ] } @large),
+		[ SESSIONS . ' sessions on one row, through', sub { one_row($_[0], $through, @hot) } ],
+		[ SESSIONS . ' sessions on one row', sub { one_row($_[0], $marker, @hot, counter => $counter) } ],
+		[ 'small transactions', \&small_transactions ],
+		[ pgbench => \&pgbench_script ]);
 }
 
 1;

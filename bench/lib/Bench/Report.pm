@@ -24,8 +24,8 @@ sub place_title { return $PLACE{ $_[0] } }
 # What is compared, by version.
 sub versions
 {
-	my ($db) = @_;
-	my %version = (postgresql => $db->selectrow_array('SHOW server_version') =~ s/ .*//r,
+	my ($postgresql) = `postgres --version` =~ /\) (\S+)/ or die "postgres does not tell its version\n";
+	my %version = (postgresql => $postgresql,
 		java => `java -version 2>&1` =~ /"([^"]+)"/ ? $1 : 'unknown');
 	for my $jar (glob("$ENV{HBASE_JARS}/*.jar"))
 	{
@@ -38,20 +38,6 @@ sub versions
 	my ($release) = $control =~ /^default_version = '(.*)'/m;
 	$version{release} = "htable_fdw $release" . ($commit ne '' ? " ($commit)" : '');
 	return %version;
-}
-
-sub print_page { print map { "$_\n" } @_ }
-
-# A file of results, which is printed, too.
-sub write_page
-{
-	my ($path, @lines) = @_;
-	push @lines, Bench::Limits::missed_goals();
-	make_path(dirname($path));
-	open my $file, '>', $path or die "$path: $!\n";
-	print $file map { "$_\n" } @lines;
-	close $file or die "$path: $!\n";
-	print_page(@lines);
 }
 
 sub milliseconds { return sprintf($_[0] < 10 ? '%.3f' : $_[0] < 100 ? '%.1f' : '%.0f', $_[0]) }
@@ -74,7 +60,7 @@ sub ratio_of
 {
 	my ($row, $side) = @_;
 	my $ratio = $row->{ratio}{$side} or return '';
-	return sprintf('%.2f', Bench::Limits::checked(ratio_name($row, $side), $ratio->{median}));
+	return sprintf('%.2f', Bench::Limits::checked_if_listed(ratio_name($row, $side), $ratio->{median}));
 }
 
 sub number { return abs($_[0]) < 10 ? sprintf('%.2f', $_[0]) : sprintf('%.1f', $_[0]) }
@@ -82,7 +68,7 @@ sub number { return abs($_[0]) < 10 ? sprintf('%.2f', $_[0]) : sprintf('%.1f', $
 sub value_of
 {
 	my ($check) = @_;
-	return number(Bench::Limits::checked("$check->{name}, $PLACE{ $check->{place} }", $check->{value}));
+	return number(Bench::Limits::checked_if_listed("$check->{name}, $PLACE{ $check->{place} }", $check->{value}));
 }
 
 sub table
@@ -99,6 +85,9 @@ sub rows_of
 
 # ---- Markdown ----
 
+# Returns the path from a run's page to bench/.  The page of --copy lies one directory deeper.
+sub path_to_bench { return $_[0]{command} =~ /--copy/ ? '../..' : '..' }
+
 sub md_heading
 {
 	my ($s) = @_;
@@ -110,7 +99,7 @@ sub md_heading
 		. "$s->{memory_gb} GB, Linux $s->{kernel}, load $s->{load_at_start} at the start. "
 		. "Medians (and extremes) of $s->{rounds} rounds in which the sides take turns, after $s->{warm_up} "
 		. "that do not count. A ratio is htable_fdw's time divided by the other's in the same round: "
-		. "below 1 htable_fdw is faster. [The benchmark](../README.md) explains the rows.\n\n";
+		. "below 1 htable_fdw is faster. [The benchmark](@{[ path_to_bench($s) ]}/README.md) explains the rows.\n\n";
 }
 
 sub md_times
@@ -188,7 +177,7 @@ sub markdown
 	my $md = md_heading($report->{setting}) . "![ratios](latest.svg)\n\n"
 		. md_times($report, 'near') . md_times($report, 'far') . md_checks($report)
 		. md_costs($report, 'near') . md_costs($report, 'far') . md_failures($report);
-	return join "\n", $md =~ s/\n+\z//r, Bench::Limits::missed_goals(), q{};
+	return join "\n", $md =~ s/\n+\z//r, Bench::Limits::goal_lines(), q{};
 }
 
 # ---- the terminal ----

@@ -4,11 +4,13 @@
 # in which they are taken: htable_fdw first, then Java with one scanner or thread,
 # Java with four threads, Phoenix, a local table.
 # "before" is done before the time of each sample begins,
-# "least_rounds" overrides fewer --rounds, "answer" what is compared in place of what the
-# work gave.  bench/README.md explains them.
+# "least_rounds" overrides fewer --rounds, "warm_up" the rounds that do not count, "answer"
+# what is compared in place of what the work gave.  bench/README.md explains them.
 package Bench::Rows;
 use strict;
 use warnings;
+
+use Bench::Rounds qw(must_agree);
 
 use constant {
 	AGE => 42,				# one of a hundred
@@ -88,26 +90,6 @@ sub make_local_copy
 	return if !$side->{local};
 	$side->{local}->db->do($_) for 'CREATE TABLE local_copy AS TABLE t', 'ALTER TABLE local_copy ADD PRIMARY KEY (id)',
 		'VACUUM ANALYZE local_copy', 'CHECKPOINT';
-}
-
-# Dies unless all answers are the same; sums of floats depend on their order.
-sub must_agree
-{
-	my ($name, $first, @other) = @_;
-	for my $other (@other)
-	{
-		my @a = split(/\|/, $first->[1]);
-		my @b = split(/\|/, $other->[1]);
-		die "different answers to \"$name\": $first->[0] $first->[1], $other->[0] $other->[1]\n"
-			if @a != @b || grep { !same_value($a[$_], $b[$_]) } 0 .. $#a;
-	}
-}
-
-sub same_value
-{
-	my ($a, $b) = @_;
-	return 1 if $a eq $b;
-	return "$a$b" =~ /^[-\d.eE+]+$/ && abs($a - $b) <= 1e-9 * abs($a);
 }
 
 1;

@@ -12,7 +12,7 @@ use strict;
 use warnings;
 
 use Bench::Jvm;
-use Bench::Proxy;
+use Bench::Servers qw(address_options create_server);
 
 use constant {
 	MANY_REGIONS => 64,
@@ -92,17 +92,6 @@ sub warm
 		$bytes / 1e6, $cache / 1e6 if $bytes > $cache;
 }
 
-sub server
-{
-	my ($db, $name, $place, @option) = @_;
-	my $address = Bench::Proxy::address($place);
-	my ($port) = $ENV{HTABLE_QUORUM} =~ /:(\d+)$/;
-	$db->do("DROP SERVER IF EXISTS $name CASCADE");
-	$db->do("CREATE SERVER $name FOREIGN DATA WRAPPER htable_fdw OPTIONS ("
-		. join(', ', "quorum '$address:$port'", "hosts '" . Bench::Proxy::NAME . "=$address'", @option) . ')');
-	$db->do("CREATE USER MAPPING FOR CURRENT_USER SERVER $name");
-}
-
 my $COLUMNS = q{id text OPTIONS (column ':key') COLLATE "C", name text,
 	age int OPTIONS (encoding 'binary'), city text, score float8 OPTIONS (encoding 'binary')};
 
@@ -117,8 +106,7 @@ sub foreign_table
 sub declare
 {
 	my ($self, $db, $place) = @_;
-	$db->do('CREATE EXTENSION IF NOT EXISTS htable_fdw SCHEMA public');
-	server($db, $place, $place);
+	create_server($db, $place, address_options($place));
 	$db->do("DROP SCHEMA IF EXISTS $place CASCADE");
 	$db->do("CREATE SCHEMA $place");
 	for my $name (sort keys %FOREIGN)
@@ -135,7 +123,7 @@ sub declare_partitions
 {
 	my ($self, $db, $place) = @_;
 	my $middle = sprintf('r%09d', $self->{rows} / 2);
-	server($db, "${place}_single", $place, "scan_window '1'");
+	create_server($db, "${place}_single", address_options($place), "scan_window '1'");
 	$db->do("CREATE TABLE $place.parts (id text COLLATE \"C\", name text, age int, city text,"
 		. ' score float8) PARTITION BY RANGE (id)');
 	foreign_table($db, "$place.$_", "${place}_single", "bench_$_") for qw(low high);

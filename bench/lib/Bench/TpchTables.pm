@@ -5,8 +5,10 @@ use strict;
 use warnings;
 
 use File::Temp;
+use FindBin qw($Bin);
 
 use Bench::Backups;
+use Bench::Servers qw(create_server drop_tables);
 
 use constant REGIONS => 4;			# number of regions of orders and of lineitem
 
@@ -32,6 +34,14 @@ my %COLUMNS = (
 		. " l_shipdate date;"
 		. ' l_commitdate date; l_receiptdate date; l_shipinstruct char(25); l_shipmode char(10);'
 		. ' l_comment varchar(44)');
+
+# Returns the number and the text of each query.
+sub queries
+{
+	my ($scale) = @_;
+	my $text = do { local (@ARGV, $/) = "$Bin/tpch-queries.sql"; <> };
+	return $text =~ s/:fraction/sprintf '%.10f', 0.0001 \/ $scale/er =~ /^-- (\d+) [^\n]*\n(.*?);/msg;
+}
 
 sub names
 {
@@ -94,8 +104,7 @@ sub load_foreign
 {
 	my ($db, $table, $scale) = @_;
 	my $splits = join ', ', map { sprintf q('\x%08X'), 0x8000_0000 + $_ } splits($table, $scale);
-	$db->do("SELECT htable_drop_table('tpch', table_name, disable => true) FROM htable_list_tables('tpch')"
-		. " WHERE table_name = 'tpch_$table'");
+	drop_tables($db, 'tpch', "tpch_$table");
 	$db->do(qq{SELECT htable_create_table('tpch', 'tpch_$table', '"f"', split_keys => ARRAY[$splits]::bytea[])});
 	$db->do("CREATE FOREIGN TABLE tpch_foreign.$table (" . declared($table, " OPTIONS (column ':key')") . ')'
 		. " SERVER tpch OPTIONS (table_name 'tpch_$table', family 'f', encoding 'phoenix', cache_blocks 'on')");
@@ -106,8 +115,7 @@ sub load_foreign
 sub load_packed
 {
 	my ($db, $table) = @_;
-	$db->do("SELECT htable_drop_table('tpch', table_name, disable => true) FROM htable_list_tables('tpch')"
-		. " WHERE table_name = 'tpch_packed_$table'");
+	drop_tables($db, 'tpch', "tpch_packed_$table");
 	$db->do("CREATE TABLE tpch_packed.$table (LIKE tpch_local.$table INCLUDING ALL);"
 		. " INSERT INTO tpch_packed.$table TABLE tpch_local.$table");
 	$db->do($_) for "SELECT htable_move('tpch_packed.$table', 'tpch', 'tpch_packed_$table')",
@@ -142,10 +150,8 @@ sub load
 	my $folder = File::Temp->newdir;
 	system($ENV{TPCH_GENERATOR}, '--scale-factor', $scale, '--output-dir', "$folder") == 0
 		or die "the generator failed\n";
-	$db->do($_) for 'CREATE EXTENSION IF NOT EXISTS htable_fdw', 'DROP SERVER IF EXISTS tpch CASCADE',
-		"CREATE SERVER tpch FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$ENV{HTABLE_QUORUM}')",
-		'CREATE USER MAPPING FOR CURRENT_USER SERVER tpch',
-		map { ("DROP SCHEMA IF EXISTS tpch_$_ CASCADE", "CREATE SCHEMA tpch_$_") } qw(local foreign packed phoenix);
+	create_server($db, 'tpch');
+	$db->do("DROP SCHEMA IF EXISTS tpch_$_ CASCADE; CREATE SCHEMA tpch_$_") for qw(local foreign packed phoenix);
 	Bench::Backups::take($db) if $option{packed};
 	foreach my $table (names())
 	{

@@ -10,6 +10,8 @@ use DBD::Pg qw(:async);
 
 use Bench::Fdw;
 use Bench::Measure qw(median now spread);
+use Bench::Rounds qw(take_turns);
+use Bench::Servers qw(drop_tables);
 
 use constant ROWS => 1000;
 
@@ -30,9 +32,7 @@ sub declare
 {
 	my ($db, $place, $mode) = @_;
 	my $table = "bench_transaction_${place}_$mode";
-	my ($there) = $db->selectrow_array('SELECT count(*) FROM public.htable_list_tables(?) WHERE table_name = ?',
-		undef, $place, $table);
-	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table) if $there;
+	drop_tables($db, $place, $table);
 	$db->do(q{SELECT public.htable_create_table(?, ?, '"cf"')}, undef, $place, $table);
 	$db->do("CREATE FOREIGN TABLE $table (id text OPTIONS (column ':key') COLLATE \"C\", name text)"
 		. " SERVER $place OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', insert_mode '$mode')");
@@ -69,7 +69,7 @@ sub beside
 	}
 	$other->disconnect;
 	$db->do("DROP FOREIGN TABLE $table");
-	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table);
+	drop_tables($db, $place, $table);
 	return { value => median(@ms), unit => 'ms', detail => { beside_ms => spread(@ms), alone_ms => spread(@alone) } };
 }
 
@@ -79,30 +79,23 @@ sub compare
 	my $db = $run->{$place}->db;
 	my $table = declare($db, $place, $kind);
 	my $insert = $db->prepare("INSERT INTO $table VALUES (?, 'x')");
-	my (%ms, %calls);
 	my $key = 0;
-	for my $round (0 .. $run->{rounds})
-	{
-		for my $mode (qw(through transaction))
-		{
-			$db->do("SET htable_fdw.write_mode = '$mode'");
-			my $before = calls($db);
-			my $begin = now();
-			$db->begin_work;
-			$insert->execute(sprintf('%09d', ++$key)) for 1 .. ROWS;
-			$db->commit;
-			push @{ $ms{$mode} }, now() - $begin if $round > 0;
-			$calls{$mode} = calls($db) - $before;
-		}
-	}
+	my @modes = qw(through transaction);
+	my $turns = take_turns(sides => \@modes, rounds => $run->{rounds}, sample => sub {
+		$db->do("SET htable_fdw.write_mode = '$_[0]'");
+		my ($before, $begin) = (calls($db), now());
+		$db->begin_work;
+		$insert->execute(sprintf('%09d', ++$key)) for 1 .. ROWS;
+		$db->commit;
+		return { ms => now() - $begin, calls => calls($db) - $before };
+	});
 	my $found = $db->selectrow_array("SELECT count(*) FROM $table");
 	die "different answers: $found rows in place of $key\n" if $found != $key;
 	$db->do('RESET htable_fdw.write_mode');
 	$db->do("DROP FOREIGN TABLE $table");
-	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table);
-	return { value => median(@{ $ms{transaction} }) / median(@{ $ms{through} }), unit => 'x the time of mode through',
-		detail => { (map { ("${_}_ms" => spread(@{ $ms{$_} })) } keys %ms),
-			map { ("${_}_calls" => $calls{$_}) } keys %calls } };
+	drop_tables($db, $place, $table);
+	return { value => $turns->ratio('transaction', 'through'), unit => 'x the time of mode through',
+		detail => { map { ("${_}_ms" => $turns->spread($_), "${_}_calls" => $turns->median($_, 'calls')) } @modes } };
 }
 
 1;

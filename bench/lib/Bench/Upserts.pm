@@ -7,7 +7,8 @@ package Bench::Upserts;
 use strict;
 use warnings;
 
-use Bench::Measure qw(median now spread);
+use Bench::Rounds qw(take_turns timed);
+use Bench::Servers qw(drop_tables);
 
 use constant ROWS => 100_000;
 
@@ -26,9 +27,7 @@ sub declare
 {
 	my ($db, $place, $kind) = @_;
 	my $table = "bench_$kind";
-	my ($there) = $db->selectrow_array('SELECT count(*) FROM public.htable_list_tables(?) WHERE table_name = ?',
-		undef, $place, $table);
-	$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, $table) if $there;
+	drop_tables($db, $place, $table);
 	$db->do(q{SELECT public.htable_create_table(?, ?, '"cf"')}, undef, $place, $table);
 	my $mode = $kind eq 'upsert' ? 'upsert' : 'insert';
 	$db->do("CREATE FOREIGN TABLE $table (id int OPTIONS (column ':key', encoding 'binary') NOT NULL, n int, name text)"
@@ -40,33 +39,27 @@ sub compare
 {
 	my ($run, $place) = @_;
 	my $db = $run->{$place}->db;
-	my %ms;
-	declare($db, $place, $_) for sort keys %conflict;
-	for my $round (0 .. $run->{rounds})
-	{
+	my @kinds = sort keys %conflict;
+	declare($db, $place, $_) for @kinds;
+	my $turns = take_turns(name => 'upserts', sides => \@kinds, rounds => $run->{rounds}, sample => sub {
+		my ($kind, $round) = @_;
 		my $first = $round * ROWS / 2;
-		for my $kind (sort keys %conflict)
-		{
-			my $begin = now();
-			$db->do("INSERT INTO bench_$kind AS t SELECT i, 1, 'name ' || i"
-				. " FROM generate_series(?::int, ?::int) AS i $conflict{$kind}",
-				undef, $first + 1, $first + ROWS);
-			push @{ $ms{$kind} }, now() - $begin if $round > 0;
-		}
-	}
-	my $sums = join ' ', map { $db->selectrow_array("SELECT sum(n) FROM bench_$_") } sort keys %conflict;
+		return timed($db, "INSERT INTO bench_$kind AS t SELECT i, 1, 'name ' || i"
+			. " FROM generate_series($first + 1, $first + @{[ROWS]}) AS i $conflict{$kind}");
+	});
+	my $sums = join ' ', map { $db->selectrow_array("SELECT sum(n) FROM bench_$_") } @kinds;
 	my $rows = ($run->{rounds} + 2) * ROWS / 2;
 	my $expected = join ' ', ($run->{rounds} + 1) * ROWS, $rows, $rows;
 	die "different answers: $sums in place of $expected\n" if $sums ne $expected;
-	for my $kind (sort keys %conflict)
+	for my $kind (@kinds)
 	{
 		$db->do("DROP FOREIGN TABLE bench_$kind");
-		$db->do('SELECT public.htable_drop_table(?, ?, disable => true)', undef, $place, "bench_$kind");
+		drop_tables($db, $place, "bench_$kind");
 	}
 	return map {
-		{ name => "100 000 upserts, $_", value => median(@{ $ms{$_} }) / median(@{ $ms{upsert} }),
+		{ name => "100 000 upserts, $_", value => $turns->ratio($_, 'upsert'),
 			unit => "x the time of insert_mode 'upsert'",
-			detail => { "${_}_ms" => spread(@{ $ms{$_} }), upsert_ms => spread(@{ $ms{upsert} }) } }
+			detail => { "${_}_ms" => $turns->spread($_), upsert_ms => $turns->spread('upsert') } }
 	} qw(adding replacing);
 }
 

@@ -6,11 +6,11 @@ package Bench::Writes;
 use strict;
 use warnings;
 
-use List::Util qw(shuffle);
+use List::Util qw(max shuffle);
 
 use Bench::Jvm;
-use Bench::Measure qw(median spread peak_kb);
-use Bench::Rows;
+use Bench::Measure qw(peak_kb);
+use Bench::Rounds qw(take_turns);
 
 use constant {
 	TABLE => 'bench_write',
@@ -122,28 +122,22 @@ sub comparisons
 sub checks
 {
 	my ($run, $side, $file) = @_;
-	my (@ratio, @grown, %all);
-	for my $round (0 .. $run->{rounds})
-	{
-		my %ms;
-		for my $mode (qw(upsert insert))
-		{
-			empty($side, 'fdw');
-			my $fdw = Bench::Fdw->connect('near');
-			$fdw->db->selectall_arrayref('SELECT * FROM w_upsert LIMIT 1');
-			$fdw->db->do(q{SET htable_fdw.write_mode = 'through'});
-			my $before = peak_kb($fdw->client_pid);
-			($ms{$mode}) = $fdw->perform({ copy => "COPY w_$mode FROM '$file->{some}'" });
-			push @grown, (peak_kb($fdw->client_pid) - $before) / 1024 if $round > 0;
-			$fdw->db->disconnect;
-		}
-		next if $round == 0;
-		push @ratio, $ms{insert} / $ms{upsert};
-		push @{ $all{$_} }, $ms{$_} for keys %ms;
-	}
-	return ({ name => 'insert mode against upsert mode', value => median(@ratio), unit => 'x the time',
-			detail => { map { ("${_}_ms" => spread(@{ $all{$_} })) } keys %all } },
-		{ name => 'memory of a COPY', value => (sort { $b <=> $a } @grown)[0], unit => 'MB above its start' });
+	my @modes = qw(upsert insert);
+	my $turns = take_turns(sides => \@modes, rounds => $run->{rounds}, sample => sub {
+		my ($mode) = @_;
+		empty($side, 'fdw');
+		my $fdw = Bench::Fdw->connect('near');
+		$fdw->db->selectall_arrayref('SELECT * FROM w_upsert LIMIT 1');
+		$fdw->db->do(q{SET htable_fdw.write_mode = 'through'});
+		my $before = peak_kb($fdw->client_pid);
+		my ($ms) = $fdw->perform({ copy => "COPY w_$mode FROM '$file->{some}'" });
+		my $mb = (peak_kb($fdw->client_pid) - $before) / 1024;
+		$fdw->db->disconnect;
+		return { ms => $ms, mb => $mb };
+	});
+	return ({ name => 'insert mode against upsert mode', value => $turns->ratio('insert', 'upsert'), unit => 'x the time',
+			detail => { map { ("${_}_ms" => $turns->spread($_)) } @modes } },
+		{ name => 'memory of a COPY', value => max(map { $turns->figures($_, 'mb') } @modes), unit => 'MB above its start' });
 }
 
 1;
