@@ -118,6 +118,18 @@ sub md_times
 					map({ ratio_of($row, $_) } @sides[1 .. $#sides]) ] } @rows);
 }
 
+# Says how much of Java's time for the sorted load is HBase's own work, below which no client of Puts can get.
+sub md_floor
+{
+	my ($report) = @_;
+	my ($load) = grep { $_->{name} eq 'COPY, upsert mode' } rows_of($report, 'near') or return '';
+	my ($java, $setting) = ($load->{sides}{java}, $report->{setting});
+	my $share = 1000 * $java->{server_cpu_s}{median} / $setting->{cores} / $java->{ms}{median};
+	return sprintf("For the sorted load by Puts, HBase's own CPU time on %d cores is %.2f of Java's time, "
+		. "before any work of the client. The way to half of Java's time is [mode `bulk`](%s), which writes HFiles.\n\n",
+		$setting->{cores}, $share, path_to_bench($setting) . '/../docs/guide/loading.md#bulk-loads-with-hfiles');
+}
+
 # What else was measured of each side; small figures are below the kernel's ticks.
 sub md_costs
 {
@@ -175,7 +187,7 @@ sub markdown
 {
 	my ($report) = @_;
 	my $md = md_heading($report->{setting}) . "![ratios](latest.svg)\n\n"
-		. md_times($report, 'near') . md_times($report, 'far') . md_checks($report)
+		. md_times($report, 'near') . md_floor($report) . md_times($report, 'far') . md_checks($report)
 		. md_costs($report, 'near') . md_costs($report, 'far') . md_failures($report);
 	return join "\n", $md =~ s/\n+\z//r, Bench::Limits::goal_lines(), q{};
 }
