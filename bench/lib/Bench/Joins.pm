@@ -47,7 +47,8 @@ sub compare
 		return { ms => now() - $begin };
 	});
 	my $plan = join "\n", @{ $db->selectcol_arrayref("EXPLAIN $query{inner}") };
-	die "the join looks nothing up: $plan\n" if $plan !~ /HBase Lookup Join/;
+	# A small table is rightly scanned.
+	die "the join looks nothing up: $plan\n" if $plan !~ /HBase Lookup Join/ && $run->{rows} >= 100 * KEYS;
 	return map {
 		my $kind = $_;
 		{ name => KEYS =~ s/(?=...$)/ /r . " rows joined by key, $kind",

@@ -85,13 +85,15 @@ sub metered_query
 	return per_statement($costs, $times);
 }
 
-# Measures a statement that must write these rows.  Its costs include the session's peak memory so far, without shared
-# memory, so the session should be new.
+# Measures a statement that must write these rows, if they are given.  Its costs include the session's peak memory so
+# far, without shared memory, so the session should be new.
 sub metered_write
 {
 	my ($pg, $sql, $rows) = @_;
 	my $db = $pg->db;
-	my $costs = metered($pg, sub { $db->do($sql) == $rows or die "$sql has not written $rows rows\n" });
+	my $written;
+	my $costs = metered($pg, sub { $written = $db->do($sql) });
+	die "$sql has not written $rows rows\n" if defined $rows && $written != $rows;
 	return { %$costs, peak_kb => peak_kb($db->{pg_pid}) - memory_kb($db->{pg_pid}, 'RssShmem') };
 }
 

@@ -29,8 +29,9 @@ sub copy
 	drop_tables($pg->db, 'near', Bench::Writes::TABLE);
 	$pg->run("SELECT htable_create_table('near', '@{[ Bench::Writes::TABLE ]}', '$families', '{$splits}')");
 	Bench::Writes::declare($pg->db);
-	my $costs = metered_write($pg, "COPY w_$how{mode} FROM '$files->{ $how{file} }'",
-		$how{file} eq 'some' ? int($rows / Bench::Writes::INSERTS) : $rows);
+	my $costs = metered_write($pg, "COPY w_$how{mode} FROM '$files->{ $how{file} }'");
+	my $wanted = $how{file} eq 'some' ? int($rows / Bench::Writes::INSERTS) : $rows;
+	$pg->value('SELECT count(*) FROM w_upsert') == $wanted or die "the COPY has not written $wanted rows\n";
 	drop_tables($pg->db, 'near', Bench::Writes::TABLE);
 	return (q{} => $costs);
 }
