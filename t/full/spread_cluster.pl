@@ -8,7 +8,6 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableCluster;
 use HTableGate;
-use HTableNode qw(eventually);
 use HTableSpread;
 use HTableUtils qw(outcome);
 use Test::More;
@@ -30,12 +29,15 @@ sub declare_on_both_servers
 	$pg = $s->{pg};
 	my $table = $s->declare($name, $options, 9000, 18_000, 27_000);
 	$cluster->watch_table($table, "$ENV{HTABLE_SANDBOX}/logs/spread_cluster-faults.log");
-	my $is_spread = eventually(sub {
-		$cluster->faults('balance');
-		return $pg->value("SELECT count(DISTINCT port) FROM htable_regions('hbase', '$table')") == 2;
-	});
+	$cluster->faults(settle => 2);
+	for my $pair ([qw(00000 09000)], [qw(18000 27000)])
+	{
+		my ($first, $second) = map { $cluster->faults(server => $_) } @$pair;
+		$cluster->faults(move => $pair->[1]) if $first == $second;
+	}
 	$cluster->finish;
-	return ok($is_spread, "table $name lies on two servers");
+	return is($pg->value("SELECT count(DISTINCT port) FROM htable_regions('hbase', '$table')"), 2,
+		"table $name lies on two servers");
 }
 
 declare_on_both_servers('crashed', '');

@@ -45,7 +45,8 @@ my $table = $s->declare('taken', '', @large_regions);
 my $db = $pg->session;
 $db->do("BEGIN; INSERT INTO seen SELECT to_char(i, 'FM00000'), 'new value' FROM generate_series(0, @{[ROWS - 1]}) i");
 $t->htool(put($table, '35999', 'd', 'v', 'theirs'));
-is(state_of($db, 'COMMIT') . ' ' . $s->values_of, '40001 theirs,1', 'a key that is taken in the last slice stops it all');
+is(state_of($db, 'COMMIT') . ' ' . $s->values_of, '40001 theirs,1',
+	'a key that is taken in the last slice stops it all');
 
 with_endpoint($s->declare('atomic', '', map { 3000 * $_ } 1 .. 7));
 my @small_calls;
@@ -72,7 +73,8 @@ my @methods_of_tiny;
 $s->load(sub { push @methods_of_tiny, $_[4] if $_[2][0] < 100; return });
 is("@methods_of_tiny", 'ExecService', '... but not a region that shares its slice with a large one');
 $pg->set(enable_plain_writes => 'off');
-is(methods_of_regions('joined', ", insert_mode 'upsert'"), "ExecService; ExecService; $all_rows", 'no region bypasses the endpoint if that is turned off');
+is(methods_of_regions('joined', ", insert_mode 'upsert'"), "ExecService; ExecService; $all_rows",
+	'no region bypasses the endpoint if that is turned off');
 $pg->set(enable_plain_writes => 'on');
 
 # ---- failures ----
@@ -100,7 +102,8 @@ $pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
 with_endpoint($s->declare('exclusive', ", exclusive 'on'", @large_regions));
 $s->crash_load;
 $pg->run("ALTER SERVER gated OPTIONS (DROP hosts)");
-is(outcome($pg->db, "SELECT v FROM t WHERE id = '35999'"), 'new value', 'a reader of an unsent slice replays the COMMIT');
+is(outcome($pg->db, "SELECT v FROM t WHERE id = '35999'"), 'new value',
+	'a reader of an unsent slice replays the COMMIT');
 is(outcome($pg->db, 'SELECT v, count(*) FROM t GROUP BY 1'), $all_rows, '... which has all rows');
 
 $pg->run('DROP FOREIGN TABLE seen', q{UPDATE t SET v = id}, 'CREATE UNIQUE INDEX ON t (v)');
