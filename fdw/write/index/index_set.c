@@ -292,13 +292,11 @@ htable_entry_before_change(const HtableIndexSet *set, const HtableIndex *index, 
 }
 
 /* The values pass through the columns' encodings, which may round them. */
-HtableIndexEntry
-htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot)
+bool
+htable_try_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot,
+						 HtableIndexEntry *entry, HtableBadValue *bad)
 {
 	rc_bytes	cells[INDEX_MAX_KEYS] = {0};
-	HtableIndexEntry entry;
-	HtableBadValue bad;
-	rc_bytes	key;
 
 	slot_getallattrs(slot);
 	for (int i = 0; i < list_length(index->columns); i++)
@@ -314,9 +312,17 @@ htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleT
 		column->codec->encode(column->codec, slot->tts_values[column->attnum - 1], &cell);
 		cells[i] = htable_bytes_view(cell.data, cell.len);
 	}
-	key = htable_key_of_slot(set->table, slot, NULL);
-	if (!htable_own_entry_make(index, set->table, key, cells, &entry, &bad))
-		raise_bad_entry(set, index, key, &bad);
+	return htable_own_entry_make(index, set->table, htable_key_of_slot(set->table, slot, NULL), cells, entry, bad);
+}
+
+HtableIndexEntry
+htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot)
+{
+	HtableIndexEntry entry;
+	HtableBadValue bad;
+
+	if (!htable_try_entry_of_slot(set, index, slot, &entry, &bad))
+		raise_bad_entry(set, index, htable_key_of_slot(set->table, slot, NULL), &bad);
 	return entry;
 }
 

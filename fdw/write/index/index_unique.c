@@ -338,6 +338,24 @@ try_reserve_values(HtableIndexSet *set, TupleTableSlot *slot, HtableRowId *busy)
 	return true;
 }
 
+bool
+htable_unique_try_reserve_others(HtableIndexSet *set, const void *owner, TupleTableSlot *slot)
+{
+	htable_foreach_index(each, set)
+	{
+		HtableIndexEntry entry;
+		HtableBadValue ignored;
+
+		if (each->is_arbiter || !each->index->definition->is_unique)
+			continue;
+		/* A row that is skipped or only updates another may have no valid entry. */
+		if (htable_try_entry_of_slot(set, each->index, slot, &entry, &ignored) && must_be_unique(each, &entry) &&
+			!htable_lock_row_provisionally(owner, lock_id(each, entry.value), HTABLE_LOCK_WRITE, true))
+			return false;
+	}
+	return true;
+}
+
 /* No value stays reserved during a wait, since a skipped row must not cause a deadlock. */
 int
 htable_unique_reserve(HtableIndexSet *set, TupleTableSlot **slots, int n)

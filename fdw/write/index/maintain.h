@@ -85,6 +85,10 @@ extern HtableIndexEntry htable_entry_of_row(const HtableIndexSet *set, const Hta
 											const rc_row *stored, const rc_netrow *net, bool must_exist);
 extern HtableIndexEntry htable_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot);
 
+/* Likewise, but returns false and sets *bad instead of raising an error. */
+extern bool htable_try_entry_of_slot(const HtableIndexSet *set, const HtableIndex *index, TupleTableSlot *slot,
+									 HtableIndexEntry *entry, HtableBadValue *bad);
+
 /* Derive a row's entry from a change and its conditions alone.  If these do not suffice, return false or no entry. */
 extern bool htable_entry_after_change(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key,
 									  const rc_netrow *net, bool must_exist, HtableIndexEntry *entry);
@@ -143,6 +147,9 @@ extern void htable_unique_forget_queued(HtableIndexSet *set);
  */
 extern int	htable_unique_reserve(HtableIndexSet *set, TupleTableSlot **slots, int n);
 extern void htable_unique_end_reservation(HtableIndexSet *set);
+
+/* Reserves a slot's values in the unique indexes that are no arbiters.  Returns false instead of waiting for one. */
+extern bool htable_unique_try_reserve_others(HtableIndexSet *set, const void *owner, TupleTableSlot *slot);
 
 /* Returns the key of a row that conflicts with a reserved slot, or NULL. */
 extern const rc_bytes *htable_unique_holder(HtableIndexSet *set, TupleTableSlot *slot);

@@ -192,7 +192,7 @@ static rc_row *
 lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 {
 	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
-	(void) htable_route_reserve_batch(modify, keys, *n, modify->insert->conflict->lock_modes);
+	htable_route_reserve_batch(modify, keys, *n, modify->insert->conflict->lock_modes);
 	qsort(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	*n = (int) qunique(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	for (int i = 0; i < *n; i++)

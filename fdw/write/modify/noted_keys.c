@@ -9,6 +9,7 @@
  */
 #include "insert_common.h"
 
+#include "catalog/pg_trigger.h"
 #include "utils/memutils.h"
 
 /* Keys that are looked up singly at first, so that the errors of a short statement come in the order of its rows. */
@@ -25,6 +26,24 @@ struct HtableNotedKeys
 	MemoryContext context;		/* Holds the keys and their lookup. */
 	HtableRows	rows;			/* Only their keys are set. */
 };
+
+/* COPY, and a WITH that nobody reads, look their last keys up only when their relation ends. */
+bool
+htable_may_note_keys_of_statement(const HtableModify *modify, const ModifyTable *plan)
+{
+	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
+	bool		is_checked_by_run = plan != NULL && plan->canSetTag;
+
+	for (int i = 0; !is_checked_by_run && triggers != NULL && i < triggers->numtriggers; i++)
+	{
+		const Trigger *trigger = &triggers->triggers[i];
+
+		if (TRIGGER_FOR_AFTER(trigger->tgtype) && TRIGGER_FOR_INSERT(trigger->tgtype) &&
+			htable_trigger_is_of_user(trigger))
+			return false;
+	}
+	return htable_enable_deferred_unique_check;
+}
 
 bool
 htable_may_note_key(const HtableModify *modify, const HtableRow *row)

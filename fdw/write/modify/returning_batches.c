@@ -16,12 +16,16 @@
 #include "utils/memutils.h"
 #include "utils/regproc.h"
 
+/* Rows of the first batch of DO UPDATE, which shows how large the stored rows are. */
+#define FIRST_BATCH_ROWS	50
+
 /* State of a relation whose rows may go in batches. */
 struct HtableReturning
 {
 	TupleDesc	desc;			/* A copy without a reference count, so that its slots need not be dropped. */
 	TupleConversionMap *from_parent;	/* NULL if the subplan's rows have the relation's columns. */
 	int			lock_modes;
+	int			max_rows;		/* Of the next batch. */
 	HtableInsertSlots insert_slots;
 };
 
@@ -188,7 +192,7 @@ gather_batch(Source *source, HtableModify *modify)
 
 		bytes += htable_variable_bytes_of_row(slot);
 		gather_row(source, modify, slot);
-		is_full = list_length(source->rows) >= modify->insert->batch_size || bytes > HTABLE_MAX_BATCH_BYTES;
+		is_full = list_length(source->rows) >= modify->insert->returning->max_rows || bytes > HTABLE_MAX_BATCH_BYTES;
 	} while (!is_full && peek_relation(source) == modify);
 	modify->insert->holds_checked_rows = false;
 }
@@ -197,31 +201,63 @@ gather_batch(Source *source, HtableModify *modify)
 
 /*
  * Returns false if other transactions never leave all rows free together.  The batch would then lock them in key order,
- * and could deadlock where single rows do not.  Arbiters lock in the statement's order.
+ * and could deadlock where single rows do not.
  */
 static bool
 reserve_rows(const Source *source, const HtableModify *modify)
 {
-	MemoryContext caller;
-	rc_bytes   *keys;
+	HtableRowId *ids = palloc_array(HtableRowId, list_length(source->rows));
 	int			n = 0;
-	bool		is_reserved;
 
-	if (modify->insert->arbiter != NULL)
-		return true;
-	caller = MemoryContextSwitchTo(source->context);
-	keys = palloc_array(rc_bytes, list_length(source->rows));
 	foreach_ptr(BatchRow, row, source->rows)
-		keys[n++] = htable_encode_slot_key(modify->mapping, row->slot);
-	is_reserved = htable_route_reserve_batch(modify, keys, n, modify->insert->returning->lock_modes);
+		ids[n++] = htable_route_lock_id(modify, htable_encode_slot_key(modify->mapping, row->slot));
+	return htable_route_reserve_together(modify, ids, n, modify->insert->returning->lock_modes);
+}
+
+/* Returns false if a row would have to wait for a unique value, while the batch holds the rows after it. */
+static bool
+reserve_unique_values(const Source *source, const HtableModify *modify)
+{
+	if (modify->indexes == NULL || !modify->indexes->has_unique)
+		return true;
+	foreach_ptr(BatchRow, row, source->rows)
+	{
+		if (!htable_unique_try_reserve_others(modify->indexes, source, row->slot))
+			return false;
+	}
+	return true;
+}
+
+/* Arbiters lock rows in the statement's order, and may wait for one.  No value may stay reserved meanwhile. */
+static bool
+reserve_batch(const Source *source, const HtableModify *modify)
+{
+	MemoryContext caller = MemoryContextSwitchTo(source->context);
+	bool		has_arbiter = modify->insert->arbiter != NULL;
+	bool		is_free = (has_arbiter || reserve_rows(source, modify)) && reserve_unique_values(source, modify);
+
+	if (!is_free)
+		htable_rowlock_end_reservation(modify->insert);
+	if (!is_free || has_arbiter)
+		htable_rowlock_end_reservation(source);
 	MemoryContextSwitchTo(caller);
-	return is_reserved;
+	return is_free;
+}
+
+/* Sizes the next batch by the bytes that this one has received. */
+static void
+adapt_batch_size(HtableModify *modify, int nrows, uint64 received)
+{
+	uint64		fitting = HTABLE_MAX_BATCH_BYTES / Max(received / nrows, 1);
+
+	modify->insert->returning->max_rows = (int) Min(Max(fitting, 2), (uint64) modify->insert->batch_size);
 }
 
 static void
 write_batch(Source *source, HtableModify *modify)
 {
 	TupleTableSlot **slots = MemoryContextAlloc(source->context, sizeof(TupleTableSlot *) * list_length(source->rows));
+	uint64		received_before = modify->apply->lookups.bytes;
 	int			n = 0;
 	int			nwritten;
 	int			next = 0;
@@ -229,6 +265,8 @@ write_batch(Source *source, HtableModify *modify)
 	foreach_ptr(BatchRow, row, source->rows)
 		slots[n++] = row->slot;
 	nwritten = modify->insert->returning->insert_slots(modify, slots, n);
+	htable_rowlock_end_reservation(source);
+	adapt_batch_size(modify, n, modify->apply->lookups.bytes - received_before);
 	foreach_ptr(BatchRow, row, source->rows)
 	{
 		if (next < nwritten && row->slot == slots[next])
@@ -252,7 +290,7 @@ begin_batch(Source *source)
 	if (htable_registry_find(&limited_runs, source->state) != NULL || (modify = peek_relation(source)) == NULL)
 		return;
 	gather_batch(source, modify);
-	if (list_length(source->rows) > 1 && reserve_rows(source, modify))
+	if (list_length(source->rows) > 1 && reserve_batch(source, modify))
 		write_batch(source, modify);
 }
 
@@ -303,6 +341,9 @@ htable_returning_batches_begin(HtableModify *modify, ModifyTableState *state, Ht
 		returning->from_parent = convert_tuples_by_name(RelationGetDescr(parent->ri_RelationDesc), desc);
 	returning->lock_modes = htable_conflict_lock_modes(modify, (const ModifyTable *) state->ps.plan);
 	returning->insert_slots = insert_slots;
+	returning->max_rows = modify->insert->batch_size;
+	if (modify->insert->conflict != NULL)
+		returning->max_rows = Min(returning->max_rows, FIRST_BATCH_ROWS);
 	modify->insert->returning = returning;
 	if (htable_registry_find(&sources, outerPlanState(state)) == NULL)
 		wrap_subplan(state);

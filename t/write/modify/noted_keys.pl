@@ -93,6 +93,9 @@ alike('a key may come again after a trigger has deleted its new row',
 	'INSERT INTO item SELECT 9000 - i % 20 FROM generate_series(1, 60) AS i', 'SELECT * FROM item ORDER BY id');
 alike('the duplicate comes before the errors of AFTER triggers', trigger('AFTER', 'item', q{RAISE 'too late'}),
 	insert('item', 30, 20));
+alike('... also in COPY', trigger('AFTER', 'item', q{RAISE 'too late'}), copy('item', 30, 20));
+alike('... and in a WITH that nobody reads', trigger('AFTER', 'item', q{RAISE 'too late'}),
+	'WITH new AS (' . insert('item', 30, 20) . ') SELECT 1');
 alike('a WITH that nobody reads finds its duplicate', 'WITH new AS (' . insert('item', 30, 20) . ') SELECT 1');
 alike('unique columns are still checked', q{INSERT INTO item SELECT 9000 - i, 0, CASE i WHEN 20 THEN 'old' END}
 	. ' FROM generate_series(1, 30) AS i');

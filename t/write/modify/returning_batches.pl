@@ -9,7 +9,7 @@ use lib "$FindBin::RealBin/../../lib";
 
 use HTableRehearsal qw(make_schemas rehearse rehearsed_alike);
 use HTableRpcs qw(rpcs_of);
-use HTableTest qw(explain_text wait_for);
+use HTableTest qw(explain_text memory_kb wait_for);
 use HTableUtils qw(outcome);
 use DBD::Pg qw(:async);
 use Test::More;
@@ -258,7 +258,31 @@ is(lock_row($holders[3], 2), 1, 'a batch that is never free as a whole locks its
 $holders[3]->do('COMMIT');
 is($db->pg_result, 5, '... and ends');
 is(outcome($db, 'SELECT id, n FROM item WHERE id IN (2, 12)'), '12,1; 2,1', "... with the others' values");
+
+# The first row waits for a unique value, whose holder then changes the second.
+$holders[0]->do('BEGIN; UPDATE far.account SET mail = NULL WHERE id = 20');
+$db->do(q{INSERT INTO account AS t (id, mail) VALUES (2, 'm20'), (4, NULL)}
+	. ' ON CONFLICT (id) DO UPDATE SET mail = excluded.mail RETURNING id', { pg_async => PG_ASYNC });
+waits_for($holders[0]);
+$holders[0]->do(q{SET LOCAL lock_timeout = '500ms'});
+is(outcome($holders[0], 'UPDATE far.account SET n = 0 WHERE id = 4'), 1,
+	'an upsert that waits for a unique value holds no later row');
+$holders[0]->do('COMMIT');
+is($db->pg_result, 2, '... and ends');
 $_->disconnect for @holders, $observer;
+
+# ---- memory ----
+
+$db->do(q{CREATE TABLE letter (id int PRIMARY KEY, n int, body bytea, extra bytea);
+	INSERT INTO letter SELECT i, 0, repeat('b', 200000)::bytea, repeat('e', 5000)::bytea FROM generate_series(1, 600) i});
+$db->do("SELECT htable_move('letter', 'hbase', '" . $t->table('letter') . "')");
+my $reader = $t->connect;
+$reader->do(q{SET jit = off; SELECT FROM far.letter WHERE id = 0; BEGIN});
+my $before = memory_kb($reader->{pg_pid}, 'VmHWM');
+$reader->do("INSERT INTO far.letter AS t SELECT generate_series(1, 600), 1 $add RETURNING length(body)");
+my $mb = int((memory_kb($reader->{pg_pid}, 'VmHWM') - $before) / 1024);
+cmp_ok($mb, '<', 200, "an upsert that returns the lengths of 120 MB of stored values takes $mb MB");
+$reader->disconnect;
 
 $t->finish;
 done_testing();
