@@ -315,6 +315,9 @@ htable_spans_of_changes(const List *rows)
 	List	   *spans = NIL;
 	int			last_span = 0;
 
+	/* A batch in key order is one span, so its rows need not be visited. */
+	if (rows != NIL && ((HtableRowChange *) linitial(rows))->span == ((HtableRowChange *) llast(rows))->span)
+		return list_make1(list_copy(rows));
 	foreach_ptr(HtableRowChange, row, rows)
 	{
 		if (spans == NIL || row->span != last_span)

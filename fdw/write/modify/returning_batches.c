@@ -9,7 +9,9 @@
  */
 #include "insert_common.h"
 
+#include "access/sysattr.h"
 #include "access/tupconvert.h"
+#include "catalog/pg_type.h"
 #include "executor/execPartition.h"
 #include "executor/executor.h"
 #include "executor/nodeModifyTable.h"
@@ -76,6 +78,67 @@ observer_in_relation(Relation rel)
 	return htable_observer_in_expression((Node *) expressions);
 }
 
+/* Returns the columns that DO UPDATE sets to their own value in EXCLUDED. */
+static Bitmapset *
+columns_copied_from_excluded(const HtableModify *modify, const ModifyTable *plan)
+{
+	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
+	Bitmapset  *offsets = NULL;
+
+	for (int i = 0; i < list_length(plan->onConflictCols); i++)
+	{
+		const Var  *var = (const Var *) list_nth_node(TargetEntry, plan->onConflictSet, i)->expr;
+
+		if (IsA(var, Var) && var->varno == INNER_VAR && var->varattno == list_nth_int(plan->onConflictCols, i))
+			offsets = bms_add_member(offsets, var->varattno - FirstLowInvalidHeapAttributeNumber);
+	}
+	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
+}
+
+/*
+ * Do the proposed rows show which values the batch will add to a unique index?  DO UPDATE must keep its columns, or
+ * copy them all.  Their encoding must take any value, since that of a skipped row is not encoded otherwise.
+ */
+static bool
+values_are_foreseeable(const HtableModify *modify, const ModifyTable *plan, const HtableIndex *index)
+{
+	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
+	Bitmapset  *columns = NULL;
+
+	foreach_ptr(HtableColumn, column, index->columns)
+	{
+		bool		is_plain_text = column->codec->encoding == HTABLE_ENCODING_TEXT &&
+			TupleDescAttr(desc, column->attnum - 1)->atttypid == TEXTOID;
+
+		if (!is_plain_text && column->codec->encoding != HTABLE_ENCODING_POSTGRES)
+			return false;
+		columns = bms_add_member(columns, column->attnum);
+	}
+	return !bms_overlap(columns, htable_conflict_set_columns(modify, plan)) ||
+		bms_is_subset(columns, columns_copied_from_excluded(modify, plan));
+}
+
+/* A row that waited for an unforeseen value would hold the later rows of its batch, and could deadlock. */
+static const char *
+obstacle_in_unique_indexes(const HtableModify *modify, const ModifyTable *plan)
+{
+	for (int i = 0; i < list_length(modify->mapping->own_indexes); i++)
+	{
+		const HtableIndexDefinition *definition = list_nth(modify->mapping->own_indexes, i);
+		const HtableIndex *index;
+		const char *ignored;
+
+		if (!definition->is_unique)
+			continue;
+		/* A plain EXPLAIN has not opened the indexes. */
+		index = modify->indexes != NULL ? modify->indexes->indexes[i].index :
+			htable_make_own_index(modify->mapping, definition, &ignored);
+		if (index != NULL && !values_are_foreseeable(modify, plan, index))
+			return psprintf("The new values of unique index \"%s\" are not known in advance.", definition->name);
+	}
+	return NULL;
+}
+
 const char *
 htable_returning_batch_obstacle(const HtableModify *modify, const ModifyTable *plan)
 {
@@ -102,7 +165,7 @@ htable_returning_batch_obstacle(const HtableModify *modify, const ModifyTable *p
 		observer = observer_in_relation(modify->relinfo->ri_RelationDesc);
 	if (OidIsValid(observer))
 		return psprintf("Function %s may depend on the rows written so far.", format_procedure(observer));
-	return NULL;
+	return obstacle_in_unique_indexes(modify, plan);
 }
 
 void

@@ -154,6 +154,8 @@ for my $try (
 		"INSERT INTO small VALUES (1, 1), (3, 9) $skip RETURNING *" ],
 	[ 'The statement has a data-modifying WITH', 'SELECT', "WITH new AS ($five $add RETURNING *) TABLE new LIMIT 2",
 		'SELECT sum(n) FROM item' ],
+	[ 'The new values of unique index', 'SELECT', q{INSERT INTO account (id, mail) VALUES (2, 'A'), (4, 'B')}
+		. ' ON CONFLICT (id) DO UPDATE SET mail = lower(excluded.mail) RETURNING *' ],
 	[ 'The statement locks', 'SELECT', "INSERT INTO item SELECT id FROM team FOR UPDATE $skip RETURNING id" ])
 {
 	my ($obstacle, $setup, $sql, @checks) = @$try;
