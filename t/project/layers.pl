@@ -86,7 +86,7 @@ like(complaints_of('fdw/read/source/source.h', $_), qr{does not list the pointer
 	"a pointer that could call a later layer must be listed: $_")
 	for 'extern void (*htable_later2) (int n);', 'extern const HtableCallbacks *htable_later2;',
 	'extern HtableCallback htable_later2;', 'extern void (*htable_later2[2]) (int n);';
-like(complaints_of('docs/dev/architecture.md', "### Calls to later layers\n| `htable_gone` | A reason. |"),
+like(complaints_of('docs/dev/internals.md', "### Calls to later layers\n| `htable_gone` | A reason. |"),
 	qr{there is no pointer htable_gone$}m, '... and a listed one must exist');
 
 add_caller('ping', 'htable_apply_flush');

@@ -5,7 +5,7 @@
  * A codec decodes the bytes of a cell or of a row key part into a Datum, and encodes a Datum
  * into such bytes.  Each encoding has a file, codec_text.c, codec_binary.c and so on, with a
  * table of the types it supports; codec.c picks from these tables.  Read codec_binary.c first:
- * it is the simplest.  docs/dev/architecture.md says what else a new encoding needs.
+ * it is the simplest.  docs/dev/internals.md says what else a new encoding needs.
  */
 #ifndef HTABLE_CODEC_H
 #define HTABLE_CODEC_H
