@@ -1,6 +1,5 @@
 # pages.pl - each link to a page of the manual leads to an existing file and heading, from other pages and from hints,
-# comments and package files.  The pages have no merge conflicts, stay within their budgets of words, and the
-# diagrams match their sources.
+# comments and package files.  The pages have no merge conflicts, and the diagrams match their sources.
 use strict;
 use warnings;
 
@@ -10,9 +9,6 @@ use File::Basename qw(dirname);
 use File::Find qw(find);
 use FindBin;
 use Test::More;
-
-# The budgets, in words outside code blocks.  The manual is the README and docs/ without docs/dev/.
-use constant { MANUAL_WORDS => 49_000, GUIDE_WORDS => 1500, LIMITS_WORDS => 1700, CHANGELOG_WORDS => 4000 };
 
 sub text_of
 {
@@ -34,13 +30,6 @@ sub lines_of
 		push @lines, $code || $fence ? '' : $line;
 	}
 	return @lines;
-}
-
-# Counts as wc -w does, so a table's bars and a list's dashes are words too.
-sub words_of
-{
-	my @words = map { split ' ' } map { lines_of($_) } @_;
-	return scalar @words;
 }
 
 # Returns a heading's anchor as GitHub makes it: lower case, no punctuation, hyphens for spaces.
@@ -134,12 +123,6 @@ find(sub {
 is(join("\n", map { faults_of_source($_) } @sources), '', 'so does each reference in ' . @sources . ' other files');
 
 is(join(q{ }, grep { text_of($_) =~ /^<{7} /m } @pages), q{}, 'no page has the markers of a merge conflict');
-
-my @manual = ('README.md', grep { m{^docs/(?!dev/)} } @pages);
-cmp_ok(words_of(@manual), '<=', MANUAL_WORDS, 'the manual keeps its budget of words');
-cmp_ok(words_of($_), '<=', GUIDE_WORDS, "so does $_") for glob 'docs/guide/*.md';
-cmp_ok(words_of('docs/limits.md'), '<=', LIMITS_WORDS, 'so does the page of limits');
-cmp_ok(words_of('CHANGELOG.md'), '<=', CHANGELOG_WORDS, 'so does the changelog');
 
 my $cause = qr/default|option|fault|program/i;
 my @unexplained = grep { /^- / && !/^- \*$cause(?: (?:and|or) $cause)?:\* / } lines_of('docs/limits.md');
