@@ -276,7 +276,8 @@ $_->disconnect for @holders, $observer;
 # ---- memory ----
 
 $db->do(q{CREATE TABLE letter (id int PRIMARY KEY, n int, body bytea, extra bytea);
-	INSERT INTO letter SELECT i, 0, repeat('b', 200000)::bytea, repeat('e', 5000)::bytea FROM generate_series(1, 600) i});
+	INSERT INTO letter SELECT i, 0, repeat('b', 200000)::bytea, repeat('e', 5000)::bytea
+		FROM generate_series(1, 600) i});
 $db->do("SELECT htable_move('letter', 'hbase', '" . $t->table('letter') . "')");
 my $reader = $t->connect;
 $reader->do(q{SET jit = off; SELECT FROM far.letter WHERE id = 0; BEGIN});
