@@ -83,6 +83,9 @@ sub adapt
 	(my $name, local $_) = @_;
 	my $address = $storage->address;
 	$ADAPT{$name}->() if $ADAPT{$name};
+	# Other tests create and drop their tables while the regions of all are listed.
+	s/WHERE t\.enabled\K/ AND t.table_name = 'people'/;
+	s/pg_sleep\(10\)/pg_sleep(0)/;
 	s/\bquorum '[^']*'/quorum :'quorum'/g;
 	s/\bhost '[^']*'/host :'HOST', port :'PORT'/g;
 	s{webhdfs://\K[^/']*}{$address}g;

@@ -1,3 +1,6 @@
+-- before: CREATE TEMP TABLE earlier
+SELECT bool_and(table_name = 'people') AS holds FROM all_regions;
+
 -- before: AS running
 SELECT current_setting('htable_fdw.read_only')::bool AS holds;
 CREATE ROLE colleague LOGIN IN ROLE analyst;
