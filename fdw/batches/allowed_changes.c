@@ -125,7 +125,7 @@ check_triggers(Relation rel, const HtableBatchTarget *target)
 	}
 	if (!target->is_deleted_from)
 		return;
-	foreach(lc, htable_keys_of_table(target->relid))
+	foreach(lc, htable_fkeys_of_table(target->relid))
 	{
 		const HtableForeignKey *key = lfirst(lc);
 

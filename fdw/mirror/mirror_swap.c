@@ -70,7 +70,7 @@ collect_trigger_restrictions(Relation part, SwapConstraints *rules)
 
 		rules->cannot_reinsert |= is_referred_to || htable_trigger_is_of_user(trigger);
 		rules->has_references |= is_referred_to && trigger->tgconstrindid != htable_mirror_primary_key(part);
-		if (htable_trigger_is_of_key(trigger) && TRIGGER_FOR_DELETE(trigger->tgtype) && trigger->tgqual != NULL)
+		if (htable_trigger_is_of_fkey(trigger) && TRIGGER_FOR_DELETE(trigger->tgtype) && trigger->tgqual != NULL)
 		{
 			Bitmapset  *columns = NULL;
 

@@ -395,13 +395,13 @@ extern bool htable_may_read_row_key_of_table(Oid relid);
 
 #define HTABLE_ALL_TRIGGER_EVENTS	(TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
 
-extern bool htable_trigger_is_of_key(const Trigger *trigger);
+extern bool htable_trigger_is_of_fkey(const Trigger *trigger);
 
 /* Does the trigger belong neither to a constraint of PostgreSQL nor to a foreign key in HBase? */
 static inline bool
 htable_trigger_is_of_user(const Trigger *trigger)
 {
-	return !trigger->tgisinternal && !htable_trigger_is_of_key(trigger);
+	return !trigger->tgisinternal && !htable_trigger_is_of_fkey(trigger);
 }
 
 /* Has the table such a trigger for one of these events (TRIGGER_TYPE_INSERT and so on)? */

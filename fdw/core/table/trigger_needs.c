@@ -16,7 +16,7 @@
 
 /* Anybody can give a trigger the name of a key's, but only a superuser can create a function in C. */
 bool
-htable_trigger_is_of_key(const Trigger *trigger)
+htable_trigger_is_of_fkey(const Trigger *trigger)
 {
 	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(trigger->tgfoid));
 	Form_pg_proc function;

@@ -178,7 +178,7 @@ refuse_loss_of_cells(FunctionCallInfo fcinfo, rc_bytes family, bool is_new)
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	Oid			relid = InvalidOid;
 
-	htable_keys_before_family_loss(connection, table_name, family);
+	htable_fkeys_before_family_loss(connection, table_name, family);
 	if (!is_new)
 	{
 		relid = htable_table_with_other_index(connection, table_name, InvalidOid);
@@ -197,7 +197,7 @@ warn_of_foreign_keys(FunctionCallInfo fcinfo)
 {
 	HtableConnection *connection = htable_ddl_acquire(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 
-	htable_keys_before_drop(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))));
+	htable_fkeys_before_drop(connection, htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1))));
 	htable_session_release_owned(connection);
 }
 

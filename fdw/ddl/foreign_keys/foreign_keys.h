@@ -15,19 +15,19 @@
 #include "executor/spi.h"
 
 /* One of a key's two tables.  For a table with an added parent, it is the parent. */
-typedef struct HtableKeyEnd
+typedef struct HtableFkeyEnd
 {
 	Oid			relid;
 	List	   *columns;		/* The names, as String nodes.  Both ends have as many. */
 	Oid			trigger;		/* The row trigger, once the key is stored. */
-} HtableKeyEnd;
+} HtableFkeyEnd;
 
 typedef struct HtableForeignKey
 {
 	char	   *id;				/* The common beginning of the triggers' names. */
 	char	   *name;
-	HtableKeyEnd from;			/* The referring table. */
-	HtableKeyEnd to;			/* The referenced table. */
+	HtableFkeyEnd from;			/* The referring table. */
+	HtableFkeyEnd to;			/* The referenced table. */
 	char		on_delete;		/* FKCONSTR_ACTION_... */
 	char		on_update;
 	bool		is_deferrable;
@@ -39,22 +39,22 @@ typedef struct HtableForeignKey
 /* ---- key_triggers.c ---- */
 
 /* Returns the triggers' function, or InvalidOid if the database lacks it. */
-extern Oid	htable_key_function(void);
+extern Oid	htable_fkey_function(void);
 
 /* Return the table that stores the rows of a key's table, and its owner. */
-extern Oid	htable_key_storage(Oid relid);
-extern Oid	htable_key_owner(Oid relid);
+extern Oid	htable_fkey_storage(Oid relid);
+extern Oid	htable_fkey_owner(Oid relid);
 
 /* Return a new ID that sorts as the OID does, and the ID in a trigger's name. */
 extern char *htable_new_key_id(Oid age);
-extern char *htable_key_id_of(const char *trigger_name);
+extern char *htable_fkey_id_of(const char *trigger_name);
 
 /* Return the key with this ID, or the table's referring key with this name; NULL if none has both its row triggers. */
 extern HtableForeignKey *htable_load_key(const char *id);
-extern HtableForeignKey *htable_key_named(Oid relid, const char *name);
+extern HtableForeignKey *htable_fkey_named(Oid relid, const char *name);
 
 /* Returns the keys from and to a table, or with InvalidOid all. */
-extern List *htable_keys_of_table(Oid relid);
+extern List *htable_fkeys_of_table(Oid relid);
 
 /* Create the triggers; store a change of name, timing or validity; and drop the triggers, whoever owns their tables. */
 extern void htable_store_key(const HtableForeignKey *key);
@@ -68,13 +68,13 @@ extern bool htable_table_may_be_dumped(Oid relid);
 extern void htable_drop_key_constraint(const HtableForeignKey *key, Oid constraint);
 
 /* Return SQL: the qualified name of a table, an action, and what follows a constraint's name. */
-extern char *htable_key_table_sql(Oid relid);
-extern const char *htable_key_action_sql(char action);
-extern char *htable_key_definition_sql(const HtableForeignKey *key);
+extern char *htable_fkey_table_sql(Oid relid);
+extern const char *htable_fkey_action_sql(char action);
+extern char *htable_fkey_definition_sql(const HtableForeignKey *key);
 
 /* ---- key_queries.c ---- */
 
-typedef enum HtableKeyQuery
+typedef enum HtableFkeyQuery
 {
 	HTABLE_KEY_LOCK_REFERENCED,
 	HTABLE_KEY_FIND_REFERRING,
@@ -82,26 +82,26 @@ typedef enum HtableKeyQuery
 	HTABLE_KEY_SET_NULL,
 	HTABLE_KEY_SET_NEW_VALUES,
 	HTABLE_KEY_QUERIES
-} HtableKeyQuery;
+} HtableFkeyQuery;
 
 /* A row trigger of a key, on the table that stores the rows.  It lasts at least until the transaction ends. */
-typedef struct HtableKeyTrigger
+typedef struct HtableFkeyTrigger
 {
 	HtableForeignKey *key;
-	const HtableKeyEnd *end;	/* &key->from or &key->to. */
+	const HtableFkeyEnd *end;	/* &key->from or &key->to. */
 	Oid			storage;
 	List	   *attnums;		/* Of the end's columns in `storage`. */
 	List	   *types;			/* Their types, without domains.  Serialized values are read only as these. */
 	List	   *row_key;		/* The attnums of the row key, if `storage` is in HBase. */
 	bool		refers_to_hbase;
 	SPIPlanPtr	plans[HTABLE_KEY_QUERIES];	/* For the values of one row. */
-} HtableKeyTrigger;
+} HtableFkeyTrigger;
 
 /* Returns NULL if the trigger has been dropped, or its key has no referring table.  Raises 55000 for other gaps. */
-extern HtableKeyTrigger *htable_key_trigger(Oid trigger);
+extern HtableFkeyTrigger *htable_fkey_trigger(Oid trigger);
 
 /* Returns the condition that "t" and `alias` are equal in these columns.  No search_path affects its meaning. */
-extern char *htable_key_join_sql(const HtableKeyEnd *end, const char *alias);
+extern char *htable_fkey_join_sql(const HtableFkeyEnd *end, const char *alias);
 
 /* Appends the values of these columns in the form that the next two functions take.  Equal bytes mean equal values. */
 extern void htable_serialize_key_values(StringInfo into, TupleTableSlot *slot, const List *attnums);
@@ -110,8 +110,8 @@ extern void htable_serialize_key_values(StringInfo into, TupleTableSlot *slot, c
  * Runs a query for a list of serialized values, and returns the number of rows that it has met.  SET_NEW_VALUES takes
  * one member, in which the new values follow the old.  `sees_latest` overrides the transaction's snapshot.
  */
-extern uint64 htable_run_key_query(HtableKeyTrigger *trigger, HtableKeyQuery query, const List *rows, bool sees_latest);
-extern void htable_raise_key_violation(const HtableKeyTrigger *trigger, char *values, bool restricts);
+extern uint64 htable_run_key_query(HtableFkeyTrigger *trigger, HtableFkeyQuery query, const List *rows, bool sees_latest);
+extern void htable_raise_key_violation(const HtableFkeyTrigger *trigger, char *values, bool restricts);
 
 /* Raise 23503 if a row violates the key, and 0A000 if the referring table has any row. */
 extern void htable_validate_key(const HtableForeignKey *key);
@@ -135,9 +135,9 @@ extern void htable_run_deferred_key_checks(const char *id);
 extern void htable_drop_key(const HtableForeignKey *key);
 
 /* Call before a statement with a data-modifying WITH runs. */
-extern void htable_keys_note_modifying_cte(const PlannedStmt *statement, CommandId command);
+extern void htable_fkeys_note_modifying_cte(const PlannedStmt *statement, CommandId command);
 
-extern void htable_keys_before_commit(bool is_prepare);
+extern void htable_fkeys_before_commit(bool is_prepare);
 
 /* Forgets what an aborted subtransaction has done, or with InvalidSubTransactionId the ended transaction. */
 extern void htable_forget_key_events(SubTransactionId since);
@@ -145,7 +145,7 @@ extern void htable_forget_key_events(SubTransactionId since);
 /* ---- key_rules.c ---- */
 
 /* Resolves a constraint's columns and name, with PostgreSQL's errors. */
-extern HtableForeignKey *htable_key_of_constraint(Oid from, Oid to, const Constraint *constraint);
+extern HtableForeignKey *htable_fkey_of_constraint(Oid from, Oid to, const Constraint *constraint);
 
 /* Return why triggers cannot enforce the constraint, or why the table can have no key; or NULL. */
 extern const char *htable_why_key_is_unsupported(const HtableForeignKey *key, const Constraint *constraint);
@@ -153,7 +153,7 @@ extern const char *htable_why_table_cannot_have_keys(Oid relid);
 extern void htable_refuse_key(const char *name, const char *reason) pg_attribute_noreturn();
 
 /* Are the referenced columns unique, even without the index of this name? */
-extern bool htable_key_has_unique_index(const HtableForeignKey *key, const char *without);
+extern bool htable_fkey_has_unique_index(const HtableForeignKey *key, const char *without);
 
 /* Raises 42710 if the table has a constraint or key of this name. */
 extern void htable_claim_key_name(Oid relid, const char *name);
@@ -173,13 +173,13 @@ extern void htable_add_key(const HtableForeignKey *key, const Constraint *constr
 /* ---- key_commands.c ---- */
 
 /* Runs the part of a statement that needs the utility hook, and returns the rest, or NULL. */
-extern Node *htable_keys_before_utility(Node *stmt);
+extern Node *htable_fkeys_before_utility(Node *stmt);
 
 /* Raises an error if the statement has undermined a key. */
 extern void htable_verify_keys_after(const Node *stmt);
 
-extern void htable_keys_on_ddl_event(const EventTriggerData *event);
-extern void htable_key_commands_before_commit(void);
+extern void htable_fkeys_on_ddl_event(const EventTriggerData *event);
+extern void htable_fkey_commands_before_commit(void);
 extern void htable_forget_key_commands(SubTransactionId since);
 
 #endif

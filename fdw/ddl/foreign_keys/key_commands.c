@@ -47,7 +47,7 @@ with_added_parent(Oid relid)
 static bool
 is_in_hbase(Oid relid)
 {
-	return htable_is_hbase_foreign_table(relid) || OidIsValid(htable_added_parent(htable_key_storage(relid)));
+	return htable_is_hbase_foreign_table(relid) || OidIsValid(htable_added_parent(htable_fkey_storage(relid)));
 }
 
 /* ---- before the statement ---- */
@@ -126,7 +126,7 @@ drop_keys_of_column(Command *command, const AlterTableCmd *sub)
 	bool		retypes = sub->subtype == AT_AlterColumnType;
 	ListCell   *lc;
 
-	foreach(lc, htable_keys_of_table(command->relid))
+	foreach(lc, htable_fkeys_of_table(command->relid))
 	{
 		HtableForeignKey *key = lfirst(lc);
 
@@ -163,15 +163,15 @@ take_subcommand(Command *command, const AlterTableCmd *sub, bool is_redeclaratio
 			drop_keys_of_column(command, sub);
 			return false;
 		case AT_DropConstraint:
-			if ((key = htable_key_named(command->relid, sub->name)) != NULL)
+			if ((key = htable_fkey_named(command->relid, sub->name)) != NULL)
 				htable_drop_key(key);
 			return key != NULL;
 		case AT_ValidateConstraint:
-			if ((key = htable_key_named(command->relid, sub->name)) != NULL)
+			if ((key = htable_fkey_named(command->relid, sub->name)) != NULL)
 				command->validated = lappend(command->validated, sub->name);
 			return key != NULL;
 		case AT_AlterConstraint:
-			if ((key = htable_key_named(command->relid, altered->conname)) == NULL)
+			if ((key = htable_fkey_named(command->relid, altered->conname)) == NULL)
 				return false;
 			if (!compat_alters_only_deferrability(altered))
 				htable_refuse_key(key->name, "Only its deferrability can be altered.");
@@ -193,10 +193,10 @@ begin_alter_table(Command *command, AlterTableStmt *stmt)
 	if (!OidIsValid(command->relid = AlterTableLookupRelation(stmt, AlterTableGetLockLevel(stmt->cmds))))
 		return;
 	command->is_in_hbase = is_in_hbase(command->relid);
-	if (command->is_in_hbase && htable_keys_of_table(command->relid) != NIL)
+	if (command->is_in_hbase && htable_fkeys_of_table(command->relid) != NIL)
 	{
-		LockRelationOid(htable_key_storage(command->relid), AccessShareLock);
-		command->before = htable_mapping_try(htable_key_storage(command->relid));
+		LockRelationOid(htable_fkey_storage(command->relid), AccessShareLock);
+		command->before = htable_mapping_try(htable_fkey_storage(command->relid));
 	}
 	foreach(lc, stmt->cmds)
 	{
@@ -208,7 +208,7 @@ begin_alter_table(Command *command, AlterTableStmt *stmt)
 		const AlterTableCmd *sub = lfirst(lc);
 		const char *name = sub->subtype == AT_AddConstraint ? castNode(Constraint, sub->def)->conname : NULL;
 
-		if (name != NULL && htable_key_named(command->relid, name) != NULL)
+		if (name != NULL && htable_fkey_named(command->relid, name) != NULL)
 			htable_claim_key_name(command->relid, name);
 		if (sub->subtype == AT_AlterColumnType)
 			drop_keys_of_column(command, sub);
@@ -234,7 +234,7 @@ begin_command(Node *stmt)
 }
 
 void
-htable_key_commands_before_commit(void)
+htable_fkey_commands_before_commit(void)
 {
 	if (unlikely(commands != NIL))
 		ereport(ERROR,
@@ -256,7 +256,7 @@ htable_forget_key_commands(SubTransactionId since)
 static void
 refuse_shared_table(Oid relid, bool is_referenced)
 {
-	Oid			storage = htable_key_storage(relid);
+	Oid			storage = htable_fkey_storage(relid);
 
 	if (!is_in_hbase(relid) || htable_table_options(storage)->exclusive)
 		return;
@@ -269,7 +269,7 @@ refuse_shared_table(Oid relid, bool is_referenced)
 }
 
 static bool
-is_null_in_all_rows(const Command *command, const HtableKeyEnd *end)
+is_null_in_all_rows(const Command *command, const HtableFkeyEnd *end)
 {
 	Relation	rel = table_open(end->relid, NoLock);
 	bool		is_null = list_member(command->new_columns, linitial(end->columns)) &&
@@ -292,7 +292,7 @@ add_constraint(const Command *command, const Constraint *constraint)
 													RangeVarCallbackOwnsRelation, NULL));
 	LockRelationOid(from, ShareRowExclusiveLock);
 	LockRelationOid(to, ShareRowExclusiveLock);
-	key = htable_key_of_constraint(from, to, constraint);
+	key = htable_fkey_of_constraint(from, to, constraint);
 	key->is_valid |= IsA(command->stmt, CreateStmt);
 	htable_add_key(key, constraint);
 	if (key->is_valid && !IsA(command->stmt, CreateStmt) && !is_null_in_all_rows(command, &key->from))
@@ -302,7 +302,7 @@ add_constraint(const Command *command, const Constraint *constraint)
 static void
 check_redeclared_table(const HtableMapping *before)
 {
-	List	   *keys = htable_keys_of_table(before->relid);
+	List	   *keys = htable_fkeys_of_table(before->relid);
 	ListCell   *lc;
 
 	foreach(lc, keys)
@@ -313,7 +313,7 @@ check_redeclared_table(const HtableMapping *before)
 	{
 		const HtableForeignKey *key = lfirst(lc);
 
-		if (key->is_valid && htable_key_storage(key->from.relid) == before->relid)
+		if (key->is_valid && htable_fkey_storage(key->from.relid) == before->relid)
 			htable_validate_key(key);
 	}
 }
@@ -342,7 +342,7 @@ end_command(Command *command)
 		add_constraint(command, lfirst(lc));
 	foreach(lc, command->validated)
 	{
-		HtableForeignKey *key = htable_key_named(command->relid, lfirst(lc));
+		HtableForeignKey *key = htable_fkey_named(command->relid, lfirst(lc));
 
 		if (key == NULL)
 			continue;
@@ -350,7 +350,7 @@ end_command(Command *command)
 		LockRelationOid(key->to.relid, RowShareLock);
 		if (is_in_hbase(key->to.relid))
 		{
-			LockRelationOid(htable_key_storage(key->to.relid), AccessShareLock);
+			LockRelationOid(htable_fkey_storage(key->to.relid), AccessShareLock);
 			htable_warn_if_referenced_rows_expire(key);
 		}
 		htable_validate_key(key);
@@ -401,7 +401,7 @@ drop_incomplete_keys(const Node *stmt)
 												  "AND address_names[3] ~ '^%s[0-9a-f]{24}_(from|to|end)$'",
 												  HTABLE_KEY_ID_LENGTH, HTABLE_KEY_TRIGGER_PREFIX)))
 	{
-		const char *id = htable_key_id_of(lfirst(lc));
+		const char *id = htable_fkey_id_of(lfirst(lc));
 		List	   *rest = htable_stored_key_triggers(InvalidOid, psprintf("%s_from", id));
 		const HtableStoredTrigger *trigger;
 
@@ -427,7 +427,7 @@ verify_key(const Node *stmt, const HtableForeignKey *key, Oid relid)
 		htable_refuse_key(key->name, reason);
 	if (ConstraintNameIsUsed(CONSTRAINT_RELATION, key->from.relid, key->name))
 		htable_claim_key_name(key->from.relid, key->name);
-	if (relid == key->to.relid && !htable_key_has_unique_index(key, ""))
+	if (relid == key->to.relid && !htable_fkey_has_unique_index(key, ""))
 		drop_dependent_key(stmt, key->id, key->name, key->from.relid);
 }
 
@@ -445,8 +445,8 @@ htable_verify_keys_after(const Node *stmt)
 
 		if (!trigger->is_clone && strcmp(trigger->suffix, "_end") != 0 &&
 			(htable_holds_lock(trigger->relid, ShareUpdateExclusiveLock) ||
-			 htable_holds_lock(htable_key_storage(trigger->relid), ShareUpdateExclusiveLock)) &&
-			(key = htable_load_key(htable_key_id_of(trigger->name))) != NULL)
+			 htable_holds_lock(htable_fkey_storage(trigger->relid), ShareUpdateExclusiveLock)) &&
+			(key = htable_load_key(htable_fkey_id_of(trigger->name))) != NULL)
 			verify_key(stmt, key, trigger->relid);
 	}
 }
@@ -466,20 +466,20 @@ check_concurrent_drop(const DropStmt *stmt)
 	foreach(lc, name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
 			fetch_search_path(true))
 		table = OidIsValid(table) ? table : htable_table_of_own_index(lfirst_oid(lc), name->relname, InvalidOid);
-	foreach(lc, OidIsValid(table) ? htable_keys_of_table(table) : NIL)
+	foreach(lc, OidIsValid(table) ? htable_fkeys_of_table(table) : NIL)
 	{
 		const HtableForeignKey *key = lfirst(lc);
 
-		if (htable_key_storage(key->to.relid) == table && !htable_key_has_unique_index(key, name->relname))
+		if (htable_fkey_storage(key->to.relid) == table && !htable_fkey_has_unique_index(key, name->relname))
 			drop_dependent_key((const Node *) stmt, key->id, key->name, key->from.relid);
 	}
 }
 
 /* Could the subcommand give the stored rows other values in the columns of a key? */
 static bool
-reinterprets_key(const AlterTableStmt *stmt, const AlterTableCmd *sub, Oid relid, const HtableKeyEnd *end)
+reinterprets_key(const AlterTableStmt *stmt, const AlterTableCmd *sub, Oid relid, const HtableFkeyEnd *end)
 {
-	return htable_key_storage(end->relid) == relid &&
+	return htable_fkey_storage(end->relid) == relid &&
 		(sub->subtype == AT_GenericOptions ?
 		 htable_statement_sets_named_option(stmt, "table_name, family, key, key_prefix, "
 											"salt_buckets, encoding, null, row_marker, schema") :
@@ -499,7 +499,7 @@ keep_triggers_enabled(const AlterTableCmd *sub, Oid relid)
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("permission denied to disable the foreign keys of table \"%s\"", get_rel_name(relid))));
 	foreach(lc, sub->subtype == AT_DisableTrigUser ? htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX) : NIL)
-		(void) htable_run_sql(relid, psprintf("ALTER TABLE %s ENABLE TRIGGER %s", htable_key_table_sql(relid),
+		(void) htable_run_sql(relid, psprintf("ALTER TABLE %s ENABLE TRIGGER %s", htable_fkey_table_sql(relid),
 											  quote_identifier(((HtableStoredTrigger *) lfirst(lc))->name)));
 }
 
@@ -507,7 +507,7 @@ static void
 check_subcommands(const AlterTableStmt *stmt)
 {
 	Oid			relid = RangeVarGetRelid(stmt->relation, NoLock, true);
-	List	   *keys = OidIsValid(relid) ? htable_keys_of_table(relid) : NIL;
+	List	   *keys = OidIsValid(relid) ? htable_fkeys_of_table(relid) : NIL;
 	ListCell   *sub;
 	ListCell   *lc;
 
@@ -519,7 +519,7 @@ check_subcommands(const AlterTableStmt *stmt)
 			const HtableForeignKey *key = lfirst(lc);
 
 			if (lfirst_node(AlterTableCmd, sub)->subtype == AT_ChangeOwner &&
-				htable_key_owner(key->from.relid) != htable_key_owner(key->to.relid))
+				htable_fkey_owner(key->from.relid) != htable_fkey_owner(key->to.relid))
 				ereport(WARNING, (errmsg("the tables of foreign key \"%s\" now have different owners", key->name),
 								  errhint("Give them one owner, or a dump cannot restore the key.")));
 			if (reinterprets_key(stmt, lfirst(sub), relid, &key->from) ||
@@ -537,7 +537,7 @@ check_handmade_trigger(const char *name)
 	Oid			owner = InvalidOid;
 	ListCell   *lc;
 
-	foreach(lc, htable_is_key_trigger(name) ? htable_stored_key_triggers(InvalidOid, htable_key_id_of(name)) : NIL)
+	foreach(lc, htable_is_key_trigger(name) ? htable_stored_key_triggers(InvalidOid, htable_fkey_id_of(name)) : NIL)
 	{
 		const HtableStoredTrigger *trigger = lfirst(lc);
 
@@ -548,9 +548,9 @@ check_handmade_trigger(const char *name)
 			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 							errmsg("trigger \"%s\" of a foreign key already exists on another table", name),
 							errhint("Add the key with ALTER TABLE instead.")));
-		if (OidIsValid(owner) && owner != htable_key_owner(trigger->relid))
+		if (OidIsValid(owner) && owner != htable_fkey_owner(trigger->relid))
 			htable_refuse_key(name, "Its tables have different owners.");
-		owner = htable_key_owner(trigger->relid);
+		owner = htable_fkey_owner(trigger->relid);
 		seen = lappend(seen, trigger->name);
 	}
 }
@@ -571,7 +571,7 @@ check_handmade_triggers(const Node *stmt)
 }
 
 void
-htable_keys_on_ddl_event(const EventTriggerData *event)
+htable_fkeys_on_ddl_event(const EventTriggerData *event)
 {
 	Node	   *stmt = event->parsetree;
 	bool		creates_child = (IsA(stmt, CreateStmt) || IsA(stmt, CreateForeignTableStmt)) &&
@@ -652,7 +652,7 @@ set_constraints(ConstraintsSetStmt *stmt)
 		htable_set_key_deferred(NULL, stmt->deferred);
 		return (Node *) stmt;
 	}
-	keys = htable_keys_of_table(InvalidOid);
+	keys = htable_fkeys_of_table(InvalidOid);
 	foreach(lc, stmt->constraints)
 	{
 		if (!set_named_keys(keys, lfirst(lc), stmt->deferred))
@@ -665,15 +665,15 @@ set_constraints(ConstraintsSetStmt *stmt)
 static HtableForeignKey *
 lock_named_key(Node *stmt, const RangeVar *table, const char *name)
 {
-	if (htable_key_named(RangeVarGetRelid(table, NoLock, true), name) == NULL)
+	if (htable_fkey_named(RangeVarGetRelid(table, NoLock, true), name) == NULL)
 		return NULL;
 	PreventCommandIfReadOnly(CreateCommandName(stmt));
-	return htable_key_named(RangeVarGetRelidExtended(table, ShareRowExclusiveLock, 0, RangeVarCallbackOwnsRelation,
+	return htable_fkey_named(RangeVarGetRelidExtended(table, ShareRowExclusiveLock, 0, RangeVarCallbackOwnsRelation,
 													 NULL), name);
 }
 
 Node *
-htable_keys_before_utility(Node *stmt)
+htable_fkeys_before_utility(Node *stmt)
 {
 	const RenameStmt *rename = (const RenameStmt *) stmt;
 	const CommentStmt *comment = (const CommentStmt *) stmt;

@@ -32,7 +32,7 @@ typedef struct CachedTrigger
 {
 	Oid			oid;
 	bool		is_current;
-	HtableKeyTrigger *trigger;	/* In a memory context of its own.  Without a referring table, it has no key. */
+	HtableFkeyTrigger *trigger;	/* In a memory context of its own.  Without a referring table, it has no key. */
 } CachedTrigger;
 
 static HTAB *cache = NULL;
@@ -61,7 +61,7 @@ static void
 free_plans(void *trigger)
 {
 	for (int i = 0; i < HTABLE_KEY_QUERIES; i++)
-		free_plan(((HtableKeyTrigger *) trigger)->plans[i]);
+		free_plan(((HtableFkeyTrigger *) trigger)->plans[i]);
 }
 
 static List *
@@ -75,12 +75,12 @@ row_key_attnums(Oid relid)
 	return attnums;
 }
 
-static HtableKeyTrigger *
+static HtableFkeyTrigger *
 load_trigger(Oid oid)
 {
 	Relation	catalog = table_open(TriggerRelationId, AccessShareLock);
 	HeapTuple	tuple = get_catalog_object_by_oid(catalog, Anum_pg_trigger_oid, oid);
-	HtableKeyTrigger *trigger = palloc0_object(HtableKeyTrigger);
+	HtableFkeyTrigger *trigger = palloc0_object(HtableFkeyTrigger);
 	HtableForeignKey *key;
 	Form_pg_trigger form;
 	ListCell   *lc;
@@ -90,8 +90,8 @@ load_trigger(Oid oid)
 		return NULL;
 	form = (Form_pg_trigger) GETSTRUCT(tuple);
 	oid = OidIsValid(form->tgparentid) ? form->tgparentid : oid;
-	key = trigger->key = htable_load_key(htable_key_id_of(NameStr(form->tgname)));
-	if (key == NULL && !htable_key_has_referring_table(NameStr(form->tgname)))
+	key = trigger->key = htable_load_key(htable_fkey_id_of(NameStr(form->tgname)));
+	if (key == NULL && !htable_fkey_has_referring_table(NameStr(form->tgname)))
 		return trigger;
 	if (key == NULL || (oid != key->from.trigger && oid != key->to.trigger))
 		ereport(ERROR,
@@ -109,16 +109,16 @@ load_trigger(Oid oid)
 		trigger->types = lappend_oid(trigger->types, getBaseType(get_atttype(trigger->storage, attnum)));
 	}
 	trigger->row_key = row_key_attnums(trigger->storage);
-	trigger->refers_to_hbase = htable_is_hbase_foreign_table(htable_key_storage(key->to.relid));
+	trigger->refers_to_hbase = htable_is_hbase_foreign_table(htable_fkey_storage(key->to.relid));
 	htable_at_reset(CurrentMemoryContext, free_plans, trigger);
 	return trigger;
 }
 
-HtableKeyTrigger *
-htable_key_trigger(Oid oid)
+HtableFkeyTrigger *
+htable_fkey_trigger(Oid oid)
 {
 	uint64		before = invalidations;
-	HtableKeyTrigger *trigger;
+	HtableFkeyTrigger *trigger;
 	CachedTrigger *entry;
 	MemoryContext caller;
 	bool		is_found;
@@ -161,7 +161,7 @@ typedef struct KeyColumn
 } KeyColumn;
 
 static KeyColumn
-column_of(const HtableKeyEnd *end, int place)
+column_of(const HtableFkeyEnd *end, int place)
 {
 	const char *name = strVal(list_nth(end->columns, place));
 	KeyColumn	column = {quote_identifier(name)};
@@ -196,7 +196,7 @@ comparison_sql(const char *alias, KeyColumn column)
 }
 
 char *
-htable_key_join_sql(const HtableKeyEnd *end, const char *alias)
+htable_fkey_join_sql(const HtableFkeyEnd *end, const char *alias)
 {
 	char	   *sql = "";
 
@@ -208,7 +208,7 @@ htable_key_join_sql(const HtableKeyEnd *end, const char *alias)
 
 /* Returns the condition that a row of ALIAS has one of `nrows` sets of parameters. */
 static char *
-condition_sql(const HtableKeyEnd *end, int nrows)
+condition_sql(const HtableFkeyEnd *end, int nrows)
 {
 	int			width = list_length(end->columns);
 	bool		uses_array = width == 1 && nrows > 1 && OidIsValid(get_array_type(column_of(end, 0).type));
@@ -231,11 +231,11 @@ condition_sql(const HtableKeyEnd *end, int nrows)
 
 /* Only a list of row keys is locked before it is read.  Rows that an index finds would be read again one by one. */
 static char *
-condition_by_row_key(const HtableKeyEnd *end, char *condition)
+condition_by_row_key(const HtableFkeyEnd *end, char *condition)
 {
-	Oid			storage = htable_key_storage(end->relid);
+	Oid			storage = htable_fkey_storage(end->relid);
 	List	   *attnums = row_key_attnums(storage);
-	HtableKeyEnd row_key = {end->relid};
+	HtableFkeyEnd row_key = {end->relid};
 
 	if (list_length(attnums) != 1)
 		return condition;
@@ -244,13 +244,13 @@ condition_by_row_key(const HtableKeyEnd *end, char *condition)
 		return condition;
 	return psprintf("%s ANY (ARRAY(SELECT %s FROM %s " ALIAS " WHERE %s)) AND coalesce(%s, false)",
 					comparison_sql(ALIAS, column_of(&row_key, 0)), operand_sql(ALIAS, column_of(&row_key, 0)),
-					htable_key_table_sql(end->relid), condition, condition);
+					htable_fkey_table_sql(end->relid), condition, condition);
 }
 
 static char *
-query_sql(const HtableKeyEnd *end, HtableKeyQuery query, int nrows)
+query_sql(const HtableFkeyEnd *end, HtableFkeyQuery query, int nrows)
 {
-	const char *table = htable_key_table_sql(end->relid);
+	const char *table = htable_fkey_table_sql(end->relid);
 	char	   *condition = condition_sql(end, nrows);
 	int			width = list_length(end->columns);
 	const char *targets = "";
@@ -283,7 +283,7 @@ begin_as_owner(Oid relid)
 	Caller		caller = {.guc_nest_level = NewGUCNestLevel()};
 
 	GetUserIdAndSecContext(&caller.role, &caller.security_context);
-	SetUserIdAndSecContext(htable_key_owner(relid),
+	SetUserIdAndSecContext(htable_fkey_owner(relid),
 						   caller.security_context | SECURITY_LOCAL_USERID_CHANGE | SECURITY_NOFORCE_RLS);
 	htable_override_setting("htable_fdw.as_of", "");
 	if (strcmp(GetConfigOption("htable_fdw.write_mode", false, false), "options") != 0)
@@ -320,7 +320,7 @@ htable_serialize_key_values(StringInfo into, TupleTableSlot *slot, const List *a
 
 /* An invalid plan is made anew, since its text may have outdated names. */
 static SPIPlanPtr
-prepare_query(HtableKeyTrigger *trigger, const HtableKeyEnd *target, HtableKeyQuery query, int nrows, int nvalues)
+prepare_query(HtableFkeyTrigger *trigger, const HtableFkeyEnd *target, HtableFkeyQuery query, int nrows, int nvalues)
 {
 	int			width = list_length(target->columns);
 	SPIPlanPtr	plan = nrows == 1 ? trigger->plans[query] : NULL;
@@ -349,10 +349,10 @@ prepare_query(HtableKeyTrigger *trigger, const HtableKeyEnd *target, HtableKeyQu
 }
 
 uint64
-htable_run_key_query(HtableKeyTrigger *trigger, HtableKeyQuery query, const List *rows, bool sees_latest)
+htable_run_key_query(HtableFkeyTrigger *trigger, HtableFkeyQuery query, const List *rows, bool sees_latest)
 {
 	static const int results[] = {SPI_OK_SELECT, SPI_OK_SELECT, SPI_OK_DELETE, SPI_OK_UPDATE, SPI_OK_UPDATE};
-	const HtableKeyEnd *target = query == HTABLE_KEY_LOCK_REFERENCED ? &trigger->key->to : &trigger->key->from;
+	const HtableFkeyEnd *target = query == HTABLE_KEY_LOCK_REFERENCED ? &trigger->key->to : &trigger->key->from;
 	int			width = list_length(target->columns) * (query == HTABLE_KEY_SET_NEW_VALUES ? 2 : 1);
 	int			nvalues = width * list_length(rows);
 	Caller		caller = begin_as_owner(target->relid);
@@ -395,7 +395,7 @@ htable_run_key_query(HtableKeyTrigger *trigger, HtableKeyQuery query, const List
 
 /* Returns "Key (columns)=(values)", or only "Key" if the user may not read them. */
 static const char *
-describe_values(const HtableKeyEnd *end, const List *types, const Datum *values)
+describe_values(const HtableFkeyEnd *end, const List *types, const Datum *values)
 {
 	bool		may_read_all = pg_class_aclcheck(end->relid, GetUserId(), ACL_SELECT) == ACLCHECK_OK;
 	const char *names = "";
@@ -419,7 +419,7 @@ describe_values(const HtableKeyEnd *end, const List *types, const Datum *values)
 }
 
 static void
-raise_violation(const HtableForeignKey *key, const HtableKeyEnd *end, const char *shown, bool restricts)
+raise_violation(const HtableForeignKey *key, const HtableFkeyEnd *end, const char *shown, bool restricts)
 {
 	Relation	rel = table_open(key->from.relid, AccessShareLock);
 	const char *referring = RelationGetRelationName(rel);
@@ -441,7 +441,7 @@ raise_violation(const HtableForeignKey *key, const HtableKeyEnd *end, const char
 }
 
 void
-htable_raise_key_violation(const HtableKeyTrigger *trigger, char *serialized, bool restricts)
+htable_raise_key_violation(const HtableFkeyTrigger *trigger, char *serialized, bool restricts)
 {
 	Datum	   *values = palloc_array(Datum, list_length(trigger->attnums));
 
@@ -496,7 +496,7 @@ orphans_sql(const HtableForeignKey *key)
 						   from.collation != to.collation ? " COLLATE pg_catalog.\"C\"" : "");
 	}
 	return psprintf("SELECT %s FROM %s f WHERE %sNOT EXISTS (SELECT FROM %s " ALIAS " WHERE %s)", columns,
-					htable_key_table_sql(key->from.relid), filled, htable_key_table_sql(key->to.relid), matches);
+					htable_fkey_table_sql(key->from.relid), filled, htable_fkey_table_sql(key->to.relid), matches);
 }
 
 /* HBase has no snapshots, so a violation that is found beside writers is confirmed without them. */
@@ -527,7 +527,7 @@ void
 htable_check_key_after_truncate(const HtableForeignKey *key)
 {
 	SPI_connect();
-	if (finds_row(key, psprintf("SELECT FROM %s LIMIT 1", htable_key_table_sql(key->from.relid))))
+	if (finds_row(key, psprintf("SELECT FROM %s LIMIT 1", htable_fkey_table_sql(key->from.relid))))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot truncate a table referenced in a foreign key constraint"),
@@ -547,10 +547,10 @@ htable_check_keys_within_truncate(const List *foreign_tables)
 	bool		knows_all = htable_truncated_tables != NULL && htable_trigger_depth() == 0;
 	ListCell   *lc;
 
-	foreach(lc, htable_keys_of_table(InvalidOid))
+	foreach(lc, htable_fkeys_of_table(InvalidOid))
 	{
 		const HtableForeignKey *key = lfirst(lc);
-		Oid			referenced = htable_key_storage(key->to.relid);
+		Oid			referenced = htable_fkey_storage(key->to.relid);
 		bool		needs_check;
 		Relation	rel;
 
@@ -561,7 +561,7 @@ htable_check_keys_within_truncate(const List *foreign_tables)
 			(!knows_all || list_member_oid(*htable_truncated_tables, referenced));
 		table_close(rel, NoLock);
 		for (int i = 0; i < list_length(foreign_tables); i++)
-			needs_check &= ((Relation) list_nth(foreign_tables, i))->rd_id != htable_key_storage(key->from.relid);
+			needs_check &= ((Relation) list_nth(foreign_tables, i))->rd_id != htable_fkey_storage(key->from.relid);
 		if (needs_check)
 			htable_check_key_after_truncate(key);
 	}

@@ -65,7 +65,7 @@ why_declaration_has_no_keys(const HtableMapping *table)
 const char *
 htable_why_table_cannot_have_keys(Oid relid)
 {
-	Oid			storage = htable_key_storage(relid);
+	Oid			storage = htable_fkey_storage(relid);
 	const char *reason = NULL;
 
 	LockRelationOid(storage, AccessShareLock);
@@ -113,9 +113,9 @@ are_same_columns(const List *a, const List *b)
 }
 
 bool
-htable_key_has_unique_index(const HtableForeignKey *key, const char *without)
+htable_fkey_has_unique_index(const HtableForeignKey *key, const char *without)
 {
-	Oid			storage = htable_key_storage(key->to.relid);
+	Oid			storage = htable_fkey_storage(key->to.relid);
 	bool		is_found = are_same_columns(unique_row_key(storage), key->to.columns);
 	ListCell   *lc;
 
@@ -146,7 +146,7 @@ family_of_type(Oid type)
 }
 
 static FormData_pg_attribute
-attribute_of(const HtableKeyEnd *end, int place)
+attribute_of(const HtableFkeyEnd *end, int place)
 {
 	const char *name = strVal(list_nth(end->columns, place));
 	HeapTuple	tuple = SearchSysCacheCopyAttName(end->relid, name);
@@ -161,11 +161,11 @@ attribute_of(const HtableKeyEnd *end, int place)
 
 /* The key's triggers would not notice a value that is written through the other column. */
 static const char *
-why_cell_is_shared(const HtableMapping *table, const HtableKeyEnd *end)
+why_cell_is_shared(const HtableMapping *table, const HtableFkeyEnd *end)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_key_storage(end->relid) == table->relid ? end->columns : NIL)
+	foreach(lc, htable_fkey_storage(end->relid) == table->relid ? end->columns : NIL)
 	{
 		const HtableColumn *column = htable_mapping_column(table, get_attnum(table->relid, strVal(lfirst(lc))));
 
@@ -209,7 +209,7 @@ why_columns_are_unsupported(const HtableForeignKey *key, int place)
 static void
 check_columns(const HtableForeignKey *key)
 {
-	if (!htable_key_has_unique_index(key, ""))
+	if (!htable_fkey_has_unique_index(key, ""))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_FOREIGN_KEY),
 						errmsg("there is no unique constraint matching given keys for referenced table \"%s\"",
 							   get_rel_name(key->to.relid))));
@@ -246,7 +246,7 @@ htable_why_key_is_unsupported(const HtableForeignKey *key, const Constraint *con
 		return "MATCH FULL, PERIOD, NOT ENFORCED and a list of columns after SET NULL are not supported.";
 	if (key->on_delete == FKCONSTR_ACTION_SETDEFAULT || key->on_update == FKCONSTR_ACTION_SETDEFAULT)
 		return "The action SET DEFAULT is not supported.";
-	if (htable_key_owner(key->from.relid) != htable_key_owner(key->to.relid))
+	if (htable_fkey_owner(key->from.relid) != htable_fkey_owner(key->to.relid))
 		return "Its tables have different owners.";
 	for (int i = 0; i < list_length(key->from.columns); i++)
 	{
@@ -259,11 +259,11 @@ htable_why_key_is_unsupported(const HtableForeignKey *key, const Constraint *con
 static bool
 name_is_taken(Oid relid, const char *name)
 {
-	Oid			storage = htable_key_storage(relid);
+	Oid			storage = htable_fkey_storage(relid);
 	const HtableIndexDefinition *index = !htable_is_hbase_foreign_table(storage) ? NULL :
 		htable_index_definition_named(htable_load_index_definitions(storage), name);
 
-	return ConstraintNameIsUsed(CONSTRAINT_RELATION, relid, name) || htable_key_named(relid, name) != NULL ||
+	return ConstraintNameIsUsed(CONSTRAINT_RELATION, relid, name) || htable_fkey_named(relid, name) != NULL ||
 		(index != NULL && index->is_constraint);
 }
 
@@ -276,7 +276,7 @@ htable_claim_key_name(Oid relid, const char *name)
 }
 
 static char *
-choose_name(const HtableKeyEnd *from)
+choose_name(const HtableFkeyEnd *from)
 {
 	const char *columns = strVal(linitial(from->columns));
 	List	   *tried = NIL;
@@ -314,7 +314,7 @@ primary_key_columns(Oid relid)
 }
 
 HtableForeignKey *
-htable_key_of_constraint(Oid from, Oid to, const Constraint *constraint)
+htable_fkey_of_constraint(Oid from, Oid to, const Constraint *constraint)
 {
 	HtableForeignKey *key = palloc_object(HtableForeignKey);
 
@@ -349,8 +349,8 @@ family_name(const HtableFamily *family)
 void
 htable_warn_if_referenced_rows_expire(const HtableForeignKey *key)
 {
-	const HtableMapping *table = htable_mapping_make(htable_key_storage(key->to.relid));
-	HtableConnection *connection = htable_session_acquire(table->serverid, htable_key_owner(key->to.relid));
+	const HtableMapping *table = htable_mapping_make(htable_fkey_storage(key->to.relid));
+	HtableConnection *connection = htable_session_acquire(table->serverid, htable_fkey_owner(key->to.relid));
 	const HtableFamilies *families;
 	const HtableFamily *expiring;
 
@@ -391,11 +391,11 @@ htable_check_changed_columns(const HtableMapping *before, const HtableForeignKey
 {
 	const HtableMapping *after = htable_mapping_make(before->relid);
 	const char *reason = why_cells_are_shared(after, key);
-	List	   *columns = htable_key_storage(key->from.relid) == after->relid ? key->from.columns : NIL;
+	List	   *columns = htable_fkey_storage(key->from.relid) == after->relid ? key->from.columns : NIL;
 
 	if (reason != NULL && why_cells_are_shared(before, key) == NULL)
 		htable_refuse_key(key->name, reason);
-	if (htable_key_storage(key->to.relid) == after->relid)
+	if (htable_fkey_storage(key->to.relid) == after->relid)
 		columns = list_concat_copy(columns, key->to.columns);
 	for (int i = 0; i < after->nkeys; i++)
 	{
@@ -465,7 +465,7 @@ prepare_hbase_table(Oid relid)
 static void
 prepare_table(const HtableForeignKey *key, Oid relid)
 {
-	Oid			storage = htable_key_storage(relid);
+	Oid			storage = htable_fkey_storage(relid);
 	bool		is_in_hbase = htable_is_hbase_foreign_table(storage);
 	const char *reason;
 

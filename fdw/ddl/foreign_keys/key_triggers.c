@@ -47,7 +47,7 @@ enum
 };
 
 Oid
-htable_key_function(void)
+htable_fkey_function(void)
 {
 	Oid			function = GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid,
 										   CStringGetDatum(HTABLE_KEY_FUNCTION),
@@ -58,7 +58,7 @@ htable_key_function(void)
 }
 
 Oid
-htable_key_storage(Oid relid)
+htable_fkey_storage(Oid relid)
 {
 	Oid			partition = get_default_partition_oid(relid);
 
@@ -66,7 +66,7 @@ htable_key_storage(Oid relid)
 }
 
 Oid
-htable_key_owner(Oid relid)
+htable_fkey_owner(Oid relid)
 {
 	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
 }
@@ -79,7 +79,7 @@ htable_new_key_id(Oid age)
 }
 
 char *
-htable_key_id_of(const char *trigger_name)
+htable_fkey_id_of(const char *trigger_name)
 {
 	return pnstrdup(trigger_name, HTABLE_KEY_ID_LENGTH);
 }
@@ -87,11 +87,11 @@ htable_key_id_of(const char *trigger_name)
 /* ---- reading ---- */
 
 static void
-read_end(HtableKeyEnd *end, const HtableStoredTrigger *trigger)
+read_end(HtableFkeyEnd *end, const HtableStoredTrigger *trigger)
 {
 	ListCell   *lc;
 
-	*end = (HtableKeyEnd) {trigger->relid, NIL, trigger->oid};
+	*end = (HtableFkeyEnd) {trigger->relid, NIL, trigger->oid};
 	foreach(lc, trigger->condition != NULL ? pull_var_clause(stringToNode(trigger->condition), 0) : NIL)
 	{
 		AttrNumber	attnum = lfirst_node(Var, lc)->varattno;
@@ -119,7 +119,7 @@ HtableForeignKey *
 htable_load_key(const char *id)
 {
 	HtableForeignKey *key = palloc0_object(HtableForeignKey);
-	Oid			function = htable_key_function();
+	Oid			function = htable_fkey_function();
 	int			ends = 0;
 	ListCell   *lc;
 
@@ -144,7 +144,7 @@ htable_load_key(const char *id)
 }
 
 List *
-htable_keys_of_table(Oid relid)
+htable_fkeys_of_table(Oid relid)
 {
 	List	   *keys = NIL;
 	ListCell   *lc;
@@ -154,7 +154,7 @@ htable_keys_of_table(Oid relid)
 		const HtableStoredTrigger *trigger = lfirst(lc);
 		bool		refers = strcmp(trigger->suffix, "_from") == 0;
 		bool		is_wanted = OidIsValid(relid) ? strcmp(trigger->suffix, "_end") != 0 : refers && !trigger->is_clone;
-		HtableForeignKey *key = is_wanted ? htable_load_key(htable_key_id_of(trigger->name)) : NULL;
+		HtableForeignKey *key = is_wanted ? htable_load_key(htable_fkey_id_of(trigger->name)) : NULL;
 
 		if (key != NULL && (refers || key->from.relid != key->to.relid))
 			keys = lappend(keys, key);
@@ -163,11 +163,11 @@ htable_keys_of_table(Oid relid)
 }
 
 HtableForeignKey *
-htable_key_named(Oid relid, const char *name)
+htable_fkey_named(Oid relid, const char *name)
 {
 	ListCell   *lc;
 
-	foreach(lc, OidIsValid(relid) ? htable_keys_of_table(relid) : NIL)
+	foreach(lc, OidIsValid(relid) ? htable_fkeys_of_table(relid) : NIL)
 	{
 		HtableForeignKey *key = lfirst(lc);
 
@@ -180,13 +180,13 @@ htable_key_named(Oid relid, const char *name)
 /* ---- as SQL ---- */
 
 char *
-htable_key_table_sql(Oid relid)
+htable_fkey_table_sql(Oid relid)
 {
 	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)), get_rel_name(relid));
 }
 
 const char *
-htable_key_action_sql(char action)
+htable_fkey_action_sql(char action)
 {
 	return action == FKCONSTR_ACTION_CASCADE ? "CASCADE" : action == FKCONSTR_ACTION_SETNULL ? "SET NULL" :
 		action == FKCONSTR_ACTION_SETDEFAULT ? "SET DEFAULT" : action == FKCONSTR_ACTION_RESTRICT ? "RESTRICT" :
@@ -194,7 +194,7 @@ htable_key_action_sql(char action)
 }
 
 static char *
-join_columns(const HtableKeyEnd *end, const char *separator)
+join_columns(const HtableFkeyEnd *end, const char *separator)
 {
 	StringInfoData text;
 
@@ -207,15 +207,15 @@ join_columns(const HtableKeyEnd *end, const char *separator)
 static const char *
 action_clause(const char *event, char action)
 {
-	return action == FKCONSTR_ACTION_NOACTION ? "" : psprintf(" ON %s %s", event, htable_key_action_sql(action));
+	return action == FKCONSTR_ACTION_NOACTION ? "" : psprintf(" ON %s %s", event, htable_fkey_action_sql(action));
 }
 
 /* The text is that of pg_get_constraintdef, but always with the schema. */
 char *
-htable_key_definition_sql(const HtableForeignKey *key)
+htable_fkey_definition_sql(const HtableForeignKey *key)
 {
 	return psprintf("FOREIGN KEY (%s) REFERENCES %s(%s)%s%s%s%s%s", join_columns(&key->from, ", "),
-					htable_key_table_sql(key->to.relid), join_columns(&key->to, ", "),
+					htable_fkey_table_sql(key->to.relid), join_columns(&key->to, ", "),
 					action_clause("UPDATE", key->on_update), action_clause("DELETE", key->on_delete),
 					key->is_deferrable ? " DEFERRABLE" : "", key->is_deferred ? " INITIALLY DEFERRED" : "",
 					key->is_valid ? "" : " NOT VALID");
@@ -229,7 +229,7 @@ htable_defined_foreign_keys(PG_FUNCTION_ARGS)
 	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(lc, htable_keys_of_table(InvalidOid))
+	foreach(lc, htable_fkeys_of_table(InvalidOid))
 	{
 		const HtableForeignKey *key = lfirst(lc);
 
@@ -237,7 +237,7 @@ htable_defined_foreign_keys(PG_FUNCTION_ARGS)
 		if (get_rel_name(key->to.relid) != NULL)
 			tuplestore_putvalues(result->setResult, result->setDesc, (Datum[]) {
 				ObjectIdGetDatum(key->from.relid), CStringGetTextDatum(key->name), ObjectIdGetDatum(key->to.relid),
-				BoolGetDatum(key->is_valid), CStringGetTextDatum(htable_key_definition_sql(key))
+				BoolGetDatum(key->is_valid), CStringGetTextDatum(htable_fkey_definition_sql(key))
 			}, (bool[5]) {0});
 		UnlockRelationOid(key->to.relid, AccessShareLock);
 	}
@@ -257,7 +257,7 @@ create_trigger(Oid relid, const char *id, const char *suffix, const char *timing
 
 	stmt->trigname = psprintf("%s%s", id, suffix);
 	stmt->funcname = list_make1(makeString(HTABLE_KEY_FUNCTION));
-	trigger = CreateTrigger(stmt, sql, relid, InvalidOid, InvalidOid, InvalidOid, htable_key_function(), InvalidOid,
+	trigger = CreateTrigger(stmt, sql, relid, InvalidOid, InvalidOid, InvalidOid, htable_fkey_function(), InvalidOid,
 							NULL, false, false);
 	CommandCounterIncrement();
 	return trigger.objectId;
@@ -280,7 +280,7 @@ htable_store_key_arguments(const HtableForeignKey *key)
 void
 htable_store_key(const HtableForeignKey *key)
 {
-	Oid			referenced = htable_key_storage(key->to.relid);
+	Oid			referenced = htable_fkey_storage(key->to.relid);
 	ListCell   *lc;
 
 	Assert(key->from.columns != NIL && list_length(key->from.columns) == list_length(key->to.columns));
@@ -288,7 +288,7 @@ htable_store_key(const HtableForeignKey *key)
 	(void) create_trigger(key->to.relid, key->id, "_to",
 						  psprintf("DELETE OR UPDATE ON t FOR EACH ROW WHEN (OLD.%s IS NOT NULL)",
 								   join_columns(&key->to, " IS NOT NULL AND OLD.")), "");
-	foreach(lc, list_concat_unique_oid(NIL, list_make4_oid(key->from.relid, htable_key_storage(key->from.relid),
+	foreach(lc, list_concat_unique_oid(NIL, list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid),
 														   key->to.relid, referenced)))
 		(void) create_trigger(lfirst_oid(lc), key->id, "_end",
 							  lfirst_oid(lc) == referenced && get_rel_relkind(referenced) == RELKIND_RELATION ?

@@ -608,7 +608,7 @@ switch_tables(void *arg)
 	if (call->parent_schema != NULL)
 	{
 		htable_add_parent_to(*move, NULL, call->parent_schema);
-		move->qualified = htable_key_table_sql(move->relid);
+		move->qualified = htable_fkey_table_sql(move->relid);
 	}
 	htable_move_report_behavior_changes(move);
 	htable_move_report_size(move, call->connection, call->local_bytes, call->megabytes);

@@ -30,7 +30,7 @@ why_key_cannot_move(const HtableTableMove *move, const HtableForeignKey *key, co
 		return "One of its tables is partitioned.";
 	foreach(lc, key->to.columns)
 		refers_to_row_key &= list_member_int(move->key, get_attnum(move->relid, strVal(lfirst(lc))));
-	return move->drops_indexes && htable_key_storage(key->to.relid) == move->relid && !refers_to_row_key ?
+	return move->drops_indexes && htable_fkey_storage(key->to.relid) == move->relid && !refers_to_row_key ?
 		"The argument drop_indexes would drop the unique index that it needs." : NULL;
 }
 
@@ -38,7 +38,7 @@ static bool
 can_keep_key(HtableTableMove *move, const HtableForeignKey *key, const Constraint *constraint)
 {
 	const char *reason = why_key_cannot_move(move, key, constraint);
-	const char *table = htable_key_table_sql(key->from.relid);
+	const char *table = htable_fkey_table_sql(key->from.relid);
 
 	if (reason == NULL && move->only_checks)
 	{
@@ -50,8 +50,8 @@ can_keep_key(HtableTableMove *move, const HtableForeignKey *key, const Constrain
 	move->obstacles = lappend(move->obstacles,
 							  psprintf("Foreign key %s of table %s refers to table %s. %s Without the key and its ON "
 									   "DELETE %s, referring rows will stay when their referenced row is deleted.",
-									   quote_identifier(key->name), table, htable_key_table_sql(key->to.relid), reason,
-									   htable_key_action_sql(key->on_delete)));
+									   quote_identifier(key->name), table, htable_fkey_table_sql(key->to.relid), reason,
+									   htable_fkey_action_sql(key->on_delete)));
 	move->remedies = lappend(move->remedies, makeString(psprintf("ALTER TABLE %s DROP CONSTRAINT %s", table,
 																 quote_identifier(key->name))));
 	return false;
@@ -78,7 +78,7 @@ lift_constraint(HtableTableMove *move, Oid oid)
 				 errmsg("a foreign key of table \"%s\" has been changed concurrently", move->relname)));
 	stmt = castNode(AlterTableStmt, linitial_node(RawStmt, raw_parser(linitial(sql), RAW_PARSE_DEFAULT))->stmt);
 	constraint = castNode(Constraint, linitial_node(AlterTableCmd, stmt->cmds)->def);
-	key = htable_key_of_constraint(from, to, constraint);
+	key = htable_fkey_of_constraint(from, to, constraint);
 	key->id = htable_new_key_id(oid);
 	key->comment = GetComment(oid, ConstraintRelationId, 0);
 	if (!can_keep_key(move, key, constraint) || move->only_checks)
@@ -100,12 +100,12 @@ htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase)
 	ListCell   *lc;
 
 	/* The names in the keys are current only once their tables are locked. */
-	foreach(lc, htable_keys_of_table(move->relid))
+	foreach(lc, htable_fkeys_of_table(move->relid))
 	{
 		LockRelationOid(((HtableForeignKey *) lfirst(lc))->from.relid, mode);
 		LockRelationOid(((HtableForeignKey *) lfirst(lc))->to.relid, mode);
 	}
-	foreach(lc, htable_keys_of_table(move->relid))
+	foreach(lc, htable_fkeys_of_table(move->relid))
 	{
 		if (!moves_to_hbase || can_keep_key(move, lfirst(lc), NULL))
 			move->foreign_keys = lappend(move->foreign_keys, lfirst(lc));
@@ -137,8 +137,8 @@ htable_move_restore_foreign_keys(const HtableTableMove *move, Oid successor)
 			htable_add_key(key, NULL);
 			continue;
 		}
-		htable_move_run_sql(move, "ALTER TABLE %s ADD CONSTRAINT %s %s", htable_key_table_sql(key->from.relid),
-							quote_identifier(key->name), htable_key_definition_sql(key));
+		htable_move_run_sql(move, "ALTER TABLE %s ADD CONSTRAINT %s %s", htable_fkey_table_sql(key->from.relid),
+							quote_identifier(key->name), htable_fkey_definition_sql(key));
 		CreateComments(get_relation_constraint_oid(key->from.relid, key->name, false), ConstraintRelationId, 0,
 					   key->comment);
 	}
@@ -170,10 +170,10 @@ htable_move_report_foreign_keys(const HtableTableMove *move, const HtableMapping
 	foreach(lc, move->foreign_keys)
 	{
 		const HtableForeignKey *key = lfirst(lc);
-		bool		refers = htable_key_storage(key->from.relid) == move->relid;
+		bool		refers = htable_fkey_storage(key->from.relid) == move->relid;
 		Oid			other = refers ? key->to.relid : key->from.relid;
 
-		if (get_rel_relkind(htable_key_storage(other)) == RELKIND_RELATION)
+		if (get_rel_relkind(htable_fkey_storage(other)) == RELKIND_RELATION)
 			dependents = list_append_unique_oid(dependents, other);
 		if (refers && !can_search_by(table, key->from.columns))
 			ereport(WARNING,

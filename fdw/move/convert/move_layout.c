@@ -75,7 +75,7 @@ find_columns_for_own_cells(const HtableTableMove *move, const List *attnums)
 }
 
 static bool
-is_in_key_end(const HtableKeyEnd *end, Oid relid, AttrNumber attnum)
+is_in_key_end(const HtableFkeyEnd *end, Oid relid, AttrNumber attnum)
 {
 	return end->relid == relid && list_member(end->columns, makeString(get_attname(relid, attnum, false)));
 }
@@ -89,7 +89,7 @@ htable_move_key_may_run_out(const HtableTableMove *move, AttrNumber attnum)
 	if (type != INT2OID && type != INT4OID)
 		return false;
 	/* A foreign key is lifted for the duration of the call, stored as triggers, or a constraint. */
-	foreach(lc, list_concat(htable_keys_of_table(move->relid), move->foreign_keys))
+	foreach(lc, list_concat(htable_fkeys_of_table(move->relid), move->foreign_keys))
 	{
 		const HtableForeignKey *key = lfirst(lc);
 

@@ -188,12 +188,12 @@ find_tables(HtableMoveLocks *locks)
 	tables = list_append_unique_oid(tables, relid);
 	related = htable_query_oids(relid, "SELECT unnest(ARRAY[conrelid, confrelid]) FROM pg_constraint "
 								"WHERE contype = 'f' AND $1 IN (conrelid, confrelid)");
-	foreach(lc, htable_keys_of_table(relid))
+	foreach(lc, htable_fkeys_of_table(relid))
 	{
 		const HtableForeignKey *key = lfirst(lc);
 
-		related = list_concat(related, list_make4_oid(key->from.relid, htable_key_storage(key->from.relid),
-													  key->to.relid, htable_key_storage(key->to.relid)));
+		related = list_concat(related, list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid),
+													  key->to.relid, htable_fkey_storage(key->to.relid)));
 	}
 	foreach(lc, related)
 	{

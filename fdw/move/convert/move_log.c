@@ -241,7 +241,7 @@ htable_move_count_keys(Oid log)
 
 /* Returns an empty relation with the key columns, and adds their names to `end`. */
 static EphemeralNamedRelation
-make_key_relation(const HtableTableMove *move, HtableKeyEnd *end)
+make_key_relation(const HtableTableMove *move, HtableFkeyEnd *end)
 {
 	EphemeralNamedRelation keys = palloc0_object(EphemeralNamedRelationData);
 	Relation	rel = table_open(move->relid, NoLock);
@@ -274,10 +274,10 @@ htable_move_can_look_up_keys(Oid copy)
 
 /* All rows are deleted before any is inserted, since they may have exchanged their unique values. */
 static void
-replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const HtableKeyEnd *key)
+replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const HtableFkeyEnd *key)
 {
 	const char *columns = htable_move_column_names(move->relid, htable_move_stored_columns(move->relid));
-	const char *has_key = psprintf("EXISTS (SELECT FROM " APPLIED_KEYS " k WHERE %s)", htable_key_join_sql(key, "k"));
+	const char *has_key = psprintf("EXISTS (SELECT FROM " APPLIED_KEYS " k WHERE %s)", htable_fkey_join_sql(key, "k"));
 	int			level = NewGUCNestLevel();
 
 	/* The switch must not scan either table, whatever its statistics say. */
@@ -287,10 +287,10 @@ replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const Hta
 	htable_override_setting("enable_nestloop", "on");
 	htable_override_setting("enable_indexscan", "on");
 	htable_move_run_in_snapshot(move, snapshot,
-								psprintf("DELETE FROM %s t WHERE %s", htable_key_table_sql(copy), has_key));
+								psprintf("DELETE FROM %s t WHERE %s", htable_fkey_table_sql(copy), has_key));
 	htable_move_run_in_snapshot(move, snapshot,
 								psprintf("INSERT INTO %s (%s) SELECT %s FROM ONLY %s t WHERE %s",
-										 htable_key_table_sql(copy), columns, columns, move->qualified, has_key));
+										 htable_fkey_table_sql(copy), columns, columns, move->qualified, has_key));
 	AtEOXact_GUC(false, level);
 }
 
@@ -298,7 +298,7 @@ replace_rows(const HtableTableMove *move, Oid copy, Snapshot snapshot, const Hta
 static int64
 apply_keys(const HtableTableMove *move, Oid copy, TableScanDesc scan, int64 limit)
 {
-	HtableKeyEnd key = {move->relid};
+	HtableFkeyEnd key = {move->relid};
 	EphemeralNamedRelation keys = make_key_relation(move, &key);
 	int64		n = take_keys(scan, limit, keys);
 

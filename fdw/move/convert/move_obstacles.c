@@ -182,7 +182,7 @@ collect_obstacles_from_query(HtableTableMove *move, const char *query)
 {
 	/* A mere check has not dropped the triggers of foreign keys, so it hides them. */
 	const char *with = !move->only_checks ? "" :
-		psprintf("WITH pg_trigger AS (SELECT * FROM pg_trigger WHERE tgfoid <> %u) ", htable_key_function());
+		psprintf("WITH pg_trigger AS (SELECT * FROM pg_trigger WHERE tgfoid <> %u) ", htable_fkey_function());
 
 	move->obstacles =
 		list_concat(move->obstacles,

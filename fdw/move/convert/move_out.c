@@ -275,7 +275,7 @@ htable_move_copy_rows(const HtableTableMove *move, HtableConnection *connection,
 
 	htable_migrate_set_option(load_table, 0, "write_mode", in_bulk ? "bulk" : "through");
 	htable_migrate_set_option(load_table, 0, "insert_mode", "upsert");
-	htable_move_run_sql(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s WHERE %s", htable_key_table_sql(load_table),
+	htable_move_run_sql(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s WHERE %s", htable_fkey_table_sql(load_table),
 						columns, columns, move->qualified, condition);
 	if (in_bulk)
 		htable_bulk_load_now(mapping->serverid, mapping->table_name);
@@ -294,7 +294,7 @@ htable_move_checksum(const HtableTableMove *move, Oid relid, Snapshot snapshot)
 								psprintf("SELECT pg_catalog.format('%%s rows with the checksum %%s', "
 										 "pg_catalog.count(*), coalesce(pg_catalog.sum(pg_catalog.hashtextextended("
 										 "ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
-										 columns, htable_key_table_sql(relid)));
+										 columns, htable_fkey_table_sql(relid)));
 	return SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
 }
 

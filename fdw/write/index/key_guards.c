@@ -82,7 +82,7 @@ htable_is_key_trigger(const char *name)
 }
 
 bool
-htable_key_has_referring_table(const char *trigger_name)
+htable_fkey_has_referring_table(const char *trigger_name)
 {
 	const char *name = psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, trigger_name);
 
@@ -122,7 +122,7 @@ has_keys(Oid relid, bool only_referenced)
 
 		if (htable_list_has_name(names, from) ? !only_referenced :
 			strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0 &&
-			(htable_key_has_referring_table(name) || read_triggers(InvalidOid, from, SnapshotAny) != NIL))
+			(htable_fkey_has_referring_table(name) || read_triggers(InvalidOid, from, SnapshotAny) != NIL))
 			return true;
 	}
 	return false;
@@ -162,7 +162,7 @@ tables_with_keys(HtableConnection *connection, const char *table_name, Oid excep
 }
 
 void
-htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name, HtableWriteMode mode)
+htable_fkeys_before_write(HtableConnection *connection, Relation rel, const char *table_name, HtableWriteMode mode)
 {
 	ListCell   *lc;
 
@@ -175,7 +175,7 @@ htable_keys_before_write(HtableConnection *connection, Relation rel, const char 
 }
 
 void
-htable_keys_before_truncate(HtableConnection *connection, Relation rel)
+htable_fkeys_before_truncate(HtableConnection *connection, Relation rel)
 {
 	const char *table_name = htable_hbase_table_of(RelationGetRelid(rel));
 	ListCell   *lc;
@@ -185,7 +185,7 @@ htable_keys_before_truncate(HtableConnection *connection, Relation rel)
 }
 
 void
-htable_keys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family)
+htable_fkeys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family)
 {
 	ListCell   *lc;
 
@@ -206,7 +206,7 @@ htable_keys_before_family_loss(HtableConnection *connection, const char *table_n
 
 /* The checks of a key fail while its HBase table is missing, so nothing goes wrong unnoticed. */
 void
-htable_keys_before_drop(HtableConnection *connection, const char *table_name)
+htable_fkeys_before_drop(HtableConnection *connection, const char *table_name)
 {
 	ListCell   *lc;
 

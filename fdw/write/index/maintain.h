@@ -209,19 +209,19 @@ typedef struct HtableStoredTrigger
 extern bool htable_is_key_trigger(const char *name);
 
 /* A key belongs to its referring table.  If a dump has left that out, the key's other triggers do nothing. */
-extern bool htable_key_has_referring_table(const char *trigger_name);
+extern bool htable_fkey_has_referring_table(const char *trigger_name);
 
 /* Returns the HtableStoredTriggers of a table, or with InvalidOid of all tables, whose names have this prefix. */
 extern List *htable_stored_key_triggers(Oid relid, const char *prefix);
 
 /* Raise 0A000 if foreign keys would not hold for a statement's writes, or after the removal of all rows or a family. */
-extern void htable_keys_before_write(HtableConnection *connection, Relation rel, const char *table_name,
+extern void htable_fkeys_before_write(HtableConnection *connection, Relation rel, const char *table_name,
 									 HtableWriteMode mode);
-extern void htable_keys_before_truncate(HtableConnection *connection, Relation rel);
-extern void htable_keys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family);
+extern void htable_fkeys_before_truncate(HtableConnection *connection, Relation rel);
+extern void htable_fkeys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family);
 
 /* Warns if foreign keys refer to an HBase table that is about to be dropped. */
-extern void htable_keys_before_drop(HtableConnection *connection, const char *table_name);
+extern void htable_fkeys_before_drop(HtableConnection *connection, const char *table_name);
 
 /* ---- index_statement.c ---- */
 

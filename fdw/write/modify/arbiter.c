@@ -32,7 +32,7 @@ htable_arbiter_begin(HtableModify *modify, const ModifyTable *plan)
 		each->is_arbiter = targets != NIL ? htable_list_has_name(targets, each->index->name) :
 			each->index->definition->is_unique;
 	modify->insert->arbiter = arbiter = palloc0_object(HtableArbiter);
-	modify->insert->looks_later = !modify->insert->stamps;
+	modify->insert->defers_lookup = !modify->insert->returns_timestamp;
 	arbiter->includes_row_key = targets == NIL;
 	arbiter->lock_modes = htable_conflict_lock_modes(modify, plan);
 	arbiter->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw arbiter", ALLOCSET_DEFAULT_SIZES);
@@ -64,7 +64,7 @@ try_begin_batch(HtableModify *modify, TupleTableSlot **slots, int n)
 	for (int i = 0; i < n; i++)
 	{
 		holders[i] = htable_unique_holder(modify->indexes, slots[i]);
-		if (holders[i] != NULL && modify->insert->skips)
+		if (holders[i] != NULL && modify->insert->does_nothing)
 			continue;
 		keys[nkeys] = holders[i] != NULL ? *holders[i] : htable_encode_slot_key(modify->mapping, slots[i]);
 		if (htable_route_reserve(modify, arbiter, keys[nkeys], arbiter->lock_modes, true))
@@ -80,9 +80,9 @@ try_begin_batch(HtableModify *modify, TupleTableSlot **slots, int n)
 	}
 	qsort(keys, nkeys, sizeof(rc_bytes), htable_bytes_order);
 	arbiter->nrows = (int) qunique(keys, nkeys, sizeof(rc_bytes), htable_bytes_order);
-	arbiter->rows = htable_modify_read_families(modify, NULL, modify->insert->valued, keys, arbiter->nrows);
+	arbiter->rows = htable_modify_read_families(modify, NULL, modify->insert->fetched_qualifiers, keys, arbiter->nrows);
 	/* A writer that does not lock the old values may have changed a row before it was reserved. */
-	for (int i = 0; i < n && !modify->insert->skips; i++)
+	for (int i = 0; i < n && !modify->insert->does_nothing; i++)
 	{
 		if (holders[i] != NULL &&
 			!htable_unique_conflicts(modify->indexes, slots[i], find_read_row(arbiter, holders[i])))
@@ -118,14 +118,14 @@ htable_arbiter_find_conflict(HtableModify *modify, TupleTableSlot *slot)
 	const rc_bytes *holder = htable_unique_holder(modify->indexes, slot);
 	rc_bytes	key = holder != NULL ? *holder : htable_encode_slot_key(modify->mapping, slot);
 	const HtablePending *pending = htable_route_pending(modify);
-	const rc_row *row = holder != NULL && modify->insert->skips ? &unread : find_read_row(arbiter, &key);
+	const rc_row *row = holder != NULL && modify->insert->does_nothing ? &unread : find_read_row(arbiter, &key);
 
-	if (!modify->insert->skips && !modify->insert->selects)
+	if (!modify->insert->does_nothing && !modify->insert->does_select)
 		htable_route_lock(modify, key, arbiter->lock_modes);
 	if (row == NULL ||
 		(row != &unread && pending != NULL && htable_pending_changed_since(pending, key, modify->command)))
 		row = htable_modify_read(modify, &key, 1);
-	if (modify->insert->skips && (row == &unread || (row->ncells > 0 && arbiter->includes_row_key)))
+	if (modify->insert->does_nothing && (row == &unread || (row->ncells > 0 && arbiter->includes_row_key)))
 		htable_route_refuse_changed_row(modify, key);
 	MemoryContextSwitchTo(caller);
 	if (holder == NULL && row->ncells > 0 && !arbiter->includes_row_key)

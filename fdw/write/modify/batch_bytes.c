@@ -82,7 +82,7 @@ htable_batch_size_for_stored_rows(const HtableModify *modify, int size)
 {
 	const HtableInsert *insert = modify->insert;
 
-	if ((insert->conflict == NULL && insert->arbiter == NULL) || insert->valued != NIL)
+	if ((insert->conflict == NULL && insert->arbiter == NULL) || insert->fetched_qualifiers != NIL)
 		return size;
 	return Min(size, 2 + HTABLE_MAX_BATCH_BYTES / Max(get_relation_data_width(modify->mapping->relid, NULL), 1));
 }

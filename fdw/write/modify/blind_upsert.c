@@ -312,7 +312,7 @@ keep_stored_bytes_of_row(void *ctx, int i, const rc_row *stored)
 	const ProposedRows *proposed = ctx;
 	ListCell   *lc;
 
-	foreach(lc, proposed->insert->spelled)
+	foreach(lc, proposed->insert->spelled_columns)
 		keep_stored_bytes_if_same_value(lfirst(lc), &proposed->insert->rows.rows[proposed->row_indexes[i]], stored);
 }
 
@@ -327,7 +327,7 @@ htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, in
 	const HtableInsert *insert = modify->insert;
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
 	int		   *distinct = palloc_array(int, n);
-	rc_column  *columns = palloc_array(rc_column, list_length(insert->spelled));
+	rc_column  *columns = palloc_array(rc_column, list_length(insert->spelled_columns));
 	HtablePending *pending = htable_pending_find(modify->mapping->serverid, modify->mapping->table_name);
 	bool		denied = false;
 	HtableMultiGet get = {
@@ -337,7 +337,7 @@ htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, in
 	};
 	ListCell   *lc;
 
-	foreach(lc, insert->spelled)
+	foreach(lc, insert->spelled_columns)
 		columns[get.ncolumns++] = (rc_column) {
 			((HtableColumn *) lfirst(lc))->family, ((HtableColumn *) lfirst(lc))->qualifier
 		};

@@ -108,7 +108,7 @@ htable_change_end(HtableModify *modify)
 	htable_update_flush(modify);
 	htable_last_cell_check_batch(modify);
 	htable_delete_flush(modify);
-	htable_move_end(modify);
+	htable_rekey_end(modify);
 }
 
 /* ---- rows ---- */
@@ -178,7 +178,7 @@ find_place(HtableModify *modify, TupleTableSlot *plan_slot, ItemPointerData *pla
 	{
 		rc_bytes	key = htable_rowstore_get(change->store, place).key;
 
-		before = !htable_move_came(modify, key) && htable_route_has_changed(modify, key);
+		before = !htable_rekey_has_arrived(modify, key) && htable_route_has_changed(modify, key);
 	}
 	MemoryContextSwitchTo(caller);
 	return !before;

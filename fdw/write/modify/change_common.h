@@ -164,14 +164,14 @@ extern void htable_last_cell_check_batch(const HtableModify *modify);
  * Writes the slot's row, with all its other cells in HBase, under its new row key, and deletes the old row.
  * Errors: 23505.
  */
-extern void htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place,
+extern void htable_rekey_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place,
 							HtableEncoder *encoder);
 
 /* Has the statement moved another row to this key, while the key's original row has not been changed yet? */
-extern bool htable_move_came(const HtableModify *modify, rc_bytes updated_to_key);
+extern bool htable_rekey_has_arrived(const HtableModify *modify, rc_bytes updated_to_key);
 
 /* Raises 23505 at the end of the statement if a row was moved to a key whose original row still exists. */
-extern void htable_move_end(HtableModify *modify);
+extern void htable_rekey_end(HtableModify *modify);
 
 /* ---- delete.c ---- */
 

@@ -121,7 +121,7 @@ begin_update(HtableModify *modify, const ModifyTable *plan, List *returning)
 																		exec_rt_fetch(top, modify->estate)->relid,
 																		modify->mapping->relid));
 	read = update->change->target->read;
-	modify->insert->valued = htable_modify_needed_values(modify, read);
+	modify->insert->fetched_qualifiers = htable_modify_needed_values(modify, read);
 	if (modify->apply == NULL)
 		return;
 	conflict->decoder = htable_unplanned_decoder(modify->mapping, read != NULL ? htable_columns_list(read) :
@@ -159,7 +159,7 @@ begin_select(HtableModify *modify, const ModifyTable *plan)
 				 has_cells ? errdetail("In shape \"cells\", an INSERT cannot return an existing cell.") :
 				 errdetail("It needs the row locks of write mode \"transaction\"."),
 				 errhint("Use ON CONFLICT DO NOTHING, and then SELECT the rows.")));
-	modify->insert->valued = htable_modify_needed_values(modify, read);
+	modify->insert->fetched_qualifiers = htable_modify_needed_values(modify, read);
 	modify->insert->conflict->decoder = htable_unplanned_decoder(modify->mapping, htable_columns_list(read));
 	modify->insert->conflict->batch_obstacle = "DO SELECT reads each row by itself.";
 }
@@ -175,7 +175,7 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 	conflict->state = state;
 	conflict->lock_modes = htable_conflict_lock_modes(modify, plan);
 	conflict->has_after_insert_triggers = triggers != NULL && triggers->trig_insert_after_row;
-	if (modify->insert->selects)
+	if (modify->insert->does_select)
 		begin_select(modify, plan);
 	else
 		begin_update(modify, plan, returning);
@@ -199,7 +199,7 @@ lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 		htable_route_lock(modify, keys[i], modify->insert->conflict->lock_modes);
 	htable_rowlock_end_reservation(modify->insert);
 	return htable_modify_read_families(modify, &modify->insert->conflict->update.change->used,
-									   modify->insert->valued, keys, *n);
+									   modify->insert->fetched_qualifiers, keys, *n);
 }
 
 /* Reads a row under a reservation, which ends when the row has been inserted or selected. */
@@ -208,7 +208,7 @@ reserve_and_read_row(HtableModify *modify, rc_bytes key)
 {
 	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
 	(void) htable_route_reserve(modify, modify->insert, key, modify->insert->conflict->lock_modes, false);
-	return htable_modify_read_families(modify, NULL, modify->insert->valued, &key, 1);
+	return htable_modify_read_families(modify, NULL, modify->insert->fetched_qualifiers, &key, 1);
 }
 
 void
@@ -237,7 +237,7 @@ find_row_with_same_key(HtableModify *modify, TupleTableSlot *proposed)
 		bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order) : NULL;
 	int			one = 1;
 
-	if (modify->insert->selects)
+	if (modify->insert->does_select)
 		row = reserve_and_read_row(modify, key);
 	else if (row == NULL || htable_route_has_changed(modify, key))
 		row = lock_and_read_rows(modify, &key, &one);
@@ -264,10 +264,10 @@ decode_conflicting_row(HtableModify *modify, TupleTableSlot *proposed)
 	if (row == NULL)
 		return false;
 	/* As in a local table, only DO SELECT without a lock may return a row that the statement has written. */
-	if (!modify->insert->selects || modify->insert->select_lock_mode != 0)
+	if (!modify->insert->does_select || modify->insert->select_lock_mode != 0)
 		htable_refuse_row_written_twice(modify, row->key);
 	htable_route_refuse_changed_row(modify, row->key);
-	if (!modify->insert->selects)
+	if (!modify->insert->does_select)
 		htable_rowstore_reuse(conflict->decoder->store);
 	if (!htable_decode_row(conflict->decoder, row, conflict->existing))
 		elog(ERROR, "a row key was encoded that does not decode");
@@ -408,7 +408,7 @@ htable_conflict_resolve(HtableModify *modify, TupleTableSlot *proposed, TupleTab
 		htable_modify_check_row(modify, proposed);
 	}
 	if (found)
-		*result = modify->insert->selects ? do_select(modify, proposed) : do_update(modify, proposed);
+		*result = modify->insert->does_select ? do_select(modify, proposed) : do_update(modify, proposed);
 	/* The executor would fire AFTER INSERT triggers for every row returned to it, including an existing one. */
 	if (conflict->has_after_insert_triggers)
 		modify->relinfo->ri_TrigDesc->trig_insert_after_row = !found;
@@ -437,7 +437,7 @@ htable_conflict_end(HtableModify *modify)
 	HtableConflict *conflict = modify->insert->conflict;
 
 	htable_note_size_of_cells(modify->mapping->relid, &modify->apply->lookups, false);
-	if (modify->insert->selects)
+	if (modify->insert->does_select)
 		return;
 	htable_change_end(&conflict->update);
 	htable_rowstore_end(conflict->update.change->store);

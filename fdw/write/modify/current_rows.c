@@ -252,7 +252,7 @@ lock_and_recheck(CurrentRows *rows, Candidate *row, TupleTableSlot *slot)
 	int			lock_mode = moves || modify->operation == CMD_DELETE ? HTABLE_LOCK_UPDATE : HTABLE_LOCK_NO_KEY_UPDATE;
 
 	/* ModifyTable would skip a row that the statement has changed only after calling its BEFORE triggers again. */
-	if (modify->has_triggers && !htable_move_came(modify, row->stored.key) &&
+	if (modify->has_triggers && !htable_rekey_has_arrived(modify, row->stored.key) &&
 		htable_route_has_changed(modify, row->stored.key))
 		return NULL;
 	if (moves)

@@ -48,7 +48,7 @@ insert_mutation(const HtableModify *modify)
 static void
 explain_insert(const HtableModify *modify, ExplainState *es)
 {
-	ExplainPropertyText("Insert Mode", modify->insert->upsert || modify->insert->once ? "upsert" :
+	ExplainPropertyText("Insert Mode", modify->insert->upsert || modify->insert->is_blind_upsert ? "upsert" :
 						psprintf("insert, %s", exactness(modify)), es);
 	if (modify->mode == HTABLE_WRITE_BULK)
 	{

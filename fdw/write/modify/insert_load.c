@@ -75,7 +75,7 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 
 	if (on_conflict != ONCONFLICT_NONE)
 		refuse_bulk_load(modify, "ON CONFLICT and MERGE need to know which rows exist.");
-	if (modify->insert->stamps)
+	if (modify->insert->returns_timestamp)
 		refuse_bulk_load(modify, psprintf("RETURNING cannot show column \"%s\", since COMMIT chooses the timestamp.",
 										  mapping->timestamp->name));
 	if (mapping->options->shape != HTABLE_SHAPE_ROW && mapping->timestamp == NULL)

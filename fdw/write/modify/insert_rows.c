@@ -24,9 +24,9 @@ skip_duplicate_if_do_nothing(void *ctx, uint64 number, const rc_result *result)
 	HtableInsert *insert = modify->insert;
 
 	insert->conflicts++;
-	if (!insert->skips || insert->releasing)
+	if (!insert->does_nothing || insert->writes_postponed_rows)
 		return false;
-	insert->lost[number] = true;
+	insert->is_skipped[number] = true;
 	return true;
 }
 
@@ -49,7 +49,7 @@ raise_duplicate_cell(const HtableModify *modify, rc_bytes key, const rc_cell *ce
 static void
 raise_key_exists(const HtableModify *modify, rc_bytes key, const rc_cell *cell)
 {
-	if (modify->insert->skips || modify->insert->conflict != NULL)
+	if (modify->insert->does_nothing || modify->insert->conflict != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not insert into foreign table \"%s\" due to concurrent inserts",
@@ -99,7 +99,7 @@ make_insert_change(HtableModify *modify, int row_index, const HtableRowState *st
 	/* Make it a condition of COMMIT that the unwritten columns that the upsert took as NULL are still NULL. */
 	if (modify->mode == HTABLE_WRITE_TRANSACTION && row->assumed != NULL)
 		change.net = *row->assumed;
-	change.net.exact = insert->once || (insert->stamps && !row->has_own_time);
+	change.net.exact = insert->is_blind_upsert || (insert->returns_timestamp && !row->has_own_time);
 	htable_net_make(insert->encoder, row, state->visible.cells, insert->upsert ? (int) state->visible.ncells : 0,
 					&change.net);
 	if (insert->upsert)
@@ -114,7 +114,7 @@ make_insert_change(HtableModify *modify, int row_index, const HtableRowState *st
 	 * Do not defer DO UPDATE's duplicate check: it must fail with 40001 instead of 23505, since it finds the new row
 	 * when it is run again.
 	 */
-	change.net.unchecked = insert->looks_later && insert->conflict == NULL;
+	change.net.unchecked = insert->defers_lookup && insert->conflict == NULL;
 	/*
 	 * Without a column that every row has, HBase cannot test for absence, so only a lookup just before the write finds
 	 * concurrent inserts.
@@ -127,7 +127,7 @@ make_insert_change(HtableModify *modify, int row_index, const HtableRowState *st
 		sentinel->since = Max(htable_row_now(PG_INT64_MAX) - mapping->row_ttl, 0);
 	change.net.compared = sentinel;
 	change.net.ncompared = 1;
-	change.state_is_complete = !insert->looks_later && insert->noted == NULL && mapping->row_ttl == 0;
+	change.state_is_complete = !insert->defers_lookup && insert->noted == NULL && mapping->row_ttl == 0;
 	return change;
 }
 
@@ -198,13 +198,13 @@ write_row_by_write_mode(HtableModify *modify, int row_index, const HtableRowStat
 	bool		at_once = modify->mode == HTABLE_WRITE_THROUGH;
 	bool		removes = state->visible.ncells > 0 || (row->nnulls > 0 && row->has_own_time);
 
-	if (modify->insert->stamps)
+	if (modify->insert->returns_timestamp)
 		htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
 	/*
 	 * Choose the timestamp here only for RETURNING, or to exceed a delete marker; otherwise COMMIT or the region server
 	 * chooses it.
 	 */
-	if (modify->insert->stamps || (at_once && state->newest_marker >= 0))
+	if (modify->insert->returns_timestamp || (at_once && state->newest_marker >= 0))
 	{
 		if (!row->has_own_time)
 			row->timestamp = Max(row->timestamp, Max(htable_instant_now(), state->newest_marker + 1));
@@ -218,7 +218,7 @@ write_row_by_write_mode(HtableModify *modify, int row_index, const HtableRowStat
 	{
 		HtableRowChange change = make_insert_change(modify, row_index, state);
 
-		if (modify->insert->upsert && !modify->insert->once)
+		if (modify->insert->upsert && !modify->insert->is_blind_upsert)
 			htable_refuse_second_version(modify, &change, row->has_own_time);
 		/* Do not resend such an insert: by then, others may have inserted and deleted the row at a later timestamp. */
 		change.sent_once = !modify->insert->upsert && !row->has_own_time;
@@ -251,7 +251,7 @@ look_up_newest_timestamps(const HtableModify *modify, const int *row_indexes, in
 {
 	const HtableRowState *found;
 
-	if (!modify->insert->stamps)
+	if (!modify->insert->returns_timestamp)
 		return;
 	found = htable_look_up_rows(modify, &modify->insert->rows, row_indexes, n, htable_ignore_cells, NULL);
 	for (int i = 0; i < n; i++)
@@ -274,7 +274,7 @@ check_row_key_is_unused(HtableModify *modify, int row_index, HtableRowState *sta
 
 	if (has_ended)
 		state->newest_marker = state->newest;
-	if (state->visible.ncells > 0 && modify->insert->skips)
+	if (state->visible.ncells > 0 && modify->insert->does_nothing)
 		htable_route_refuse_changed_row(modify, modify->insert->rows.rows[row_index].key);
 	if (state->visible.ncells > 0 && !has_ended)
 		htable_insert_conflict(modify, row_index);
@@ -303,7 +303,7 @@ htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, Htab
 			changed[nchanged++] = order[i];
 		else if (n == 1 && htable_may_note_key(modify, &rows->rows[order[i]]))
 			htable_note_key(modify, rows->rows[order[i]].key);
-		else if (!modify->insert->looks_later &&
+		else if (!modify->insert->defers_lookup &&
 				 !(n == 1 && pending != NULL && htable_key_is_in_gap(modify, rows->rows[order[i]].key)))
 			others[nothers++] = order[i];
 	}
@@ -350,18 +350,18 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 	 */
 	if (!modify->sentinel.exists)
 		htable_apply_flush(modify->apply);
-	for (int i = 0; i < n && !insert->skips; i++)
+	for (int i = 0; i < n && !insert->does_nothing; i++)
 		htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
 	while (n > 0)
 	{
-		int			some = insert->skips ? reserve_locks_on_leading_keys(modify, order, n) : n;
+		int			some = insert->does_nothing ? reserve_locks_on_leading_keys(modify, order, n) : n;
 
 		htable_insert_find_conflicts(modify, order, some, states);
 		for (int i = 0; i < some; i++)
 		{
-			if (insert->lost[order[i]])
+			if (insert->is_skipped[order[i]])
 				continue;
-			if (insert->skips)
+			if (insert->does_nothing)
 				htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
 			write_row_by_write_mode(modify, order[i], &states[order[i]]);
 		}
@@ -431,7 +431,7 @@ read_rows_for_buffered_upserts(HtableModify *modify, const int *order, int n, Ht
 	{
 		const HtableRow *row = &modify->insert->rows.rows[order[i]];
 
-		if (modify->insert->once)
+		if (modify->insert->is_blind_upsert)
 			htable_route_lock(modify, row->key, modify->insert->lock_modes);
 		if (row->replaced != 0 || row->ncells == 0)
 			wanted[nwanted++] = order[i];
@@ -447,7 +447,7 @@ htable_upsert_row(HtableModify *modify, int row_index, const HtableRowState *sta
 	HtableRow  *row = &insert->rows.rows[row_index];
 	bool		has_cell = row->ncells > 0;
 
-	if (insert->once)
+	if (insert->is_blind_upsert)
 	{
 		htable_route_lock(modify, row->key, insert->lock_modes);
 		htable_refuse_row_written_twice(modify, row->key);
@@ -468,7 +468,7 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 	HtableRowState *states = palloc(sizeof(HtableRowState) * n);
 	int		   *round = palloc(sizeof(int) * n);
 	bool		needs_state = false;
-	bool		looks_up = modify->insert->awaits;
+	bool		looks_up = modify->insert->waits_for_each_row;
 	bool		deletes = false;
 	bool		checks_each_round;
 
@@ -477,9 +477,9 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 		needs_state = htable_upsert_needs_row_lookup(modify, &rows->rows[i]);
 		looks_up |= htable_route_wants_state(modify, &rows->rows[i]);
 	}
-	if (needs_state || modify->insert->reads_kept)
+	if (needs_state || modify->insert->verifies_assumed_nulls)
 		htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
-	if (modify->insert->spelled != NIL)
+	if (modify->insert->spelled_columns != NIL)
 		htable_upsert_keep_stored_bytes(modify, order, n);
 	/* Only the markers of NULLs without a timestamp can hide a later row of the batch. */
 	checks_each_round = needs_state && modify->mode == HTABLE_WRITE_THROUGH;
@@ -498,7 +498,7 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 			else
 				round[nround++] = order[i];
 		}
-		if (modify->insert->reads_kept)
+		if (modify->insert->verifies_assumed_nulls)
 		{
 			htable_apply_flush(modify->apply);
 			read_existing_rows(modify, round, nround, states);

@@ -98,7 +98,7 @@ has_volatile_check(Relation rel)
 static const char *
 regrouping_obstacle(const HtableModify *modify)
 {
-	bool		is_plain = !htable_insert_is_one_change(modify) && !modify->insert->skips;
+	bool		is_plain = !htable_insert_is_one_change(modify) && !modify->insert->does_nothing;
 
 	if (modify->insert->counter != NULL)
 		return "The statement increments counters.";
@@ -124,7 +124,7 @@ htable_may_regroup_rows(HtableModify *modify)
 		return insert->regrouping == HTABLE_REGROUPING_ALLOWED;
 	if (modify->mode != HTABLE_WRITE_TRANSACTION || modify->mapping->options->shape == HTABLE_SHAPE_ROW)
 		return false;
-	if (insert->awaits || htable_insert_locks_more_cells(modify))
+	if (insert->waits_for_each_row || htable_insert_locks_more_cells(modify))
 		return false;
 	obstacle = regrouping_obstacle(modify);
 	if (obstacle != NULL)
@@ -256,7 +256,7 @@ htable_may_count_skipped_rows_later(const HtableModify *modify, const ModifyTabl
 	bool		buffers_parts = modify->mode == HTABLE_WRITE_TRANSACTION && options->shape != HTABLE_SHAPE_ROW;
 	bool		shows_rows = returning != NIL || modify->relinfo->ri_TrigDesc != NULL || modify->indexes != NULL;
 
-	if (!modify->insert->skips || !buffers_parts || shows_rows)
+	if (!modify->insert->does_nothing || !buffers_parts || shows_rows)
 		return false;
 	return plan->canSetTag && plan->withCheckOptionLists == NIL && options->batch_size != 1;
 }
@@ -268,7 +268,7 @@ htable_uncount_skipped_rows(const HtableModify *modify)
 
 	for (int i = 0; i < insert->rows.nrows; i++)
 	{
-		if (insert->lost[i])
+		if (insert->is_skipped[i])
 			modify->estate->es_processed--;
 	}
 }

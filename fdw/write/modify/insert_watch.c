@@ -35,7 +35,7 @@ unlist_buffered_insert(void *entry)
 static void
 go_row_by_row(HtableModify *modify)
 {
-	modify->insert->is_watched = modify->insert->awaits = true;
+	modify->insert->is_watched = modify->insert->waits_for_each_row = true;
 	modify->relinfo->ri_BatchSize = 1;
 }
 
@@ -132,7 +132,7 @@ htable_settle_count_of_rows(const EState *estate)
 		const BufferedInsert *entry = dlist_container(BufferedInsert, node, iter.cur);
 		const HtableInsert *insert = entry->modify->insert;
 
-		if (entry->modify->estate == estate && insert->counts_later && !insert->awaits)
+		if (entry->modify->estate == estate && insert->counts_later && !insert->waits_for_each_row)
 			entry->finish_batch(entry->modify);
 	}
 }

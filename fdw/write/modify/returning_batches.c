@@ -151,7 +151,7 @@ htable_returning_batch_obstacle(const HtableModify *modify, const ModifyTable *p
 		return "With RETURNING, batches need write mode \"transaction\" and shape \"row\".";
 	if (IsA(outerPlan(plan), Result) && outerPlan(outerPlan(plan)) == NULL)
 		return "The statement has only one row.";
-	if (modify->insert->stamps)
+	if (modify->insert->returns_timestamp)
 		return "RETURNING shows the timestamp.";
 	if (statement->hasModifyingCTE)
 		return "The statement has a data-modifying WITH.";

@@ -224,7 +224,7 @@ begin_insert(ModifyTableState *mtstate, ResultRelInfo *relinfo, List *returning,
 						  (plan != NULL && plan->onConflictAction == ONCONFLICT_UPDATE)))
 		refuse_labelled_cells(modify);
 	htable_insert_begin(modify, mtstate, returning);
-	if (plan != NULL && plan->onConflictAction != ONCONFLICT_NONE && !modify->insert->skips && !modify->insert->once)
+	if (plan != NULL && plan->onConflictAction != ONCONFLICT_NONE && !modify->insert->does_nothing && !modify->insert->is_blind_upsert)
 		htable_conflict_begin(modify, mtstate, returning);
 	if (plan != NULL && plan->onConflictAction != ONCONFLICT_NONE)
 		htable_upsert_batches_begin(modify, mtstate, returning);

@@ -68,7 +68,7 @@ has_trigger_for_events(Oid relid, int events)
 		found = (trigger->tgtype & events) != 0 &&
 			(TRIGGER_FOR_ROW(trigger->tgtype) || !TRIGGER_FOR_BEFORE(trigger->tgtype)) &&
 			RI_FKey_trigger_type(trigger->tgfoid) != RI_TRIGGER_FK &&
-			!(events == TRIGGER_TYPE_INSERT && htable_trigger_is_of_key(trigger));
+			!(events == TRIGGER_TYPE_INSERT && htable_trigger_is_of_fkey(trigger));
 	}
 	relation_close(rel, AccessShareLock);
 	return found;

@@ -126,7 +126,7 @@ htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 		if (htable_table_options(RelationGetRelid((Relation) lfirst(lc)))->exclusive)
 			htable_require_preloading("TRUNCATE of an exclusive table");
 		htable_check_truncate_on_parent(RelationGetRelid((Relation) lfirst(lc)));
-		htable_keys_before_truncate(connection, lfirst(lc));
+		htable_fkeys_before_truncate(connection, lfirst(lc));
 		with_images = list_concat(with_images,
 								  htable_images_before_truncate(connection, RelationGetRelid((Relation) lfirst(lc))));
 	}

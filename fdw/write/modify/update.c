@@ -503,7 +503,7 @@ htable_update_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerD
 
 	if (htable_update_moves(modify, attnos))
 	{
-		htable_move_row(modify, slot, place, encoder_of(modify, attnos));
+		htable_rekey_row(modify, slot, place, encoder_of(modify, attnos));
 		return;
 	}
 	stored = add_to_batch(modify, slot, place, attnos, -1);

@@ -266,7 +266,7 @@ find_row_moved_to_key(const HtableChange *change, rc_bytes key)
 }
 
 bool
-htable_move_came(const HtableModify *modify, rc_bytes updated_to_key)
+htable_rekey_has_arrived(const HtableModify *modify, rc_bytes updated_to_key)
 {
 	const HtableKeyEntry *entry = find_row_moved_to_key(modify->change, updated_to_key);
 
@@ -300,7 +300,7 @@ lock_canonical_form_of_key(HtableModify *modify, const TupleTableSlot *slot, rc_
 }
 
 void
-htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, HtableEncoder *encoder)
+htable_rekey_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, HtableEncoder *encoder)
 {
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 	HtableStoredRow stored = htable_rowstore_get(modify->change->store, place);
@@ -372,7 +372,7 @@ check_canonical_keys_unused(HtableModify *modify)
 }
 
 void
-htable_move_end(HtableModify *modify)
+htable_rekey_end(HtableModify *modify)
 {
 	keymap_iterator iterator;
 	HtableKeyEntry *entry;

@@ -267,7 +267,7 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bi
 			if (!slot->tts_isnull[attnum - 1])
 				continue;
 			assumed = bms_add_member(assumed, attnum);
-			modify->insert->reads_kept |= modify->mode != HTABLE_WRITE_BULK ||
+			modify->insert->verifies_assumed_nulls |= modify->mode != HTABLE_WRITE_BULK ||
 				htable_mapping_column(modify->mapping, attnum)->kind == HTABLE_COLUMN_MAP;
 		}
 		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
@@ -282,7 +282,7 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bi
 	if (modify->mode == HTABLE_WRITE_BULK)
 		assumed = bms_add_members(assumed, *kept_elements);
 	else
-		modify->insert->reads_kept |= *kept_elements != NULL;
+		modify->insert->verifies_assumed_nulls |= *kept_elements != NULL;
 	foreach(lc, modify->mapping->options->shape == HTABLE_SHAPE_ROW ? modify->insert->column_groups : NIL)
 	{
 		for (int attnum = -1;

@@ -48,7 +48,7 @@ htable_upsert_needs_recent_cells(HtableModify *modify, const HtableRow *row)
 	const rc_cell *cells = &modify->insert->rows.cells[row->first_cell];
 
 	if (!row->has_own_time)
-		return modify->mode == HTABLE_WRITE_THROUGH && !modify->insert->stamps &&
+		return modify->mode == HTABLE_WRITE_THROUGH && !modify->insert->returns_timestamp &&
 			modify->apply->phoenix->index == NULL &&
 			htable_table_event_is_recent(modify->mapping->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP);
 	for (int i = 0; i < row->ncells; i++)
