@@ -91,11 +91,8 @@ check_query(Query *query)
 static void
 set_columns_to_null(Query *query)
 {
-	ListCell   *lc;
-
-	foreach(lc, query->targetList)
+	foreach_ptr(TargetEntry, entry, query->targetList)
 	{
-		TargetEntry *entry = lfirst(lc);
 		const Node *value = (Node *) entry->expr;
 
 		entry->expr = (Expr *) makeNullConst(exprType(value), exprTypmod(value), exprCollation(value));
@@ -108,7 +105,6 @@ static void
 check_triggers(Relation rel, const HtableBatchTarget *target)
 {
 	int			event = target->is_deleted_from ? TRIGGER_TYPE_DELETE : TRIGGER_TYPE_UPDATE;
-	ListCell   *lc;
 
 	if (rel->trigdesc == NULL)
 		return;
@@ -125,10 +121,8 @@ check_triggers(Relation rel, const HtableBatchTarget *target)
 	}
 	if (!target->is_deleted_from)
 		return;
-	foreach(lc, htable_fkeys_of_table(target->relid))
+	foreach_ptr(const HtableForeignKey, key, htable_fkeys_of_table(target->relid))
 	{
-		const HtableForeignKey *key = lfirst(lc);
-
 		if (key->from.relid == key->to.relid)
 			htable_refuse_batches("Its table has a foreign key to itself.");
 	}
@@ -137,12 +131,9 @@ check_triggers(Relation rel, const HtableBatchTarget *target)
 static void
 check_other_tables(const PlannedStmt *plan, Index target, const char *table_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, plan->rtable)
+	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
 	{
-		const RangeTblEntry *rte = lfirst(lc);
-		bool		is_other_table = rte->rtekind == RTE_RELATION && foreach_current_index(lc) + 1 != target;
+		bool		is_other_table = rte->rtekind == RTE_RELATION && foreach_current_index(rte) + 1 != target;
 
 		if (is_other_table && htable_is_hbase_foreign_table(rte->relid) &&
 			strcmp(htable_hbase_table_of(rte->relid), table_name) == 0)
@@ -258,15 +249,13 @@ void
 htable_refuse_if_input_was_changed(const PlannedStmt *plan)
 {
 	Oid			target = rt_fetch(htable_current_batch.target, plan->rtable)->relid;
-	ListCell   *lc;
 
 	/* Deferred triggers would otherwise fire after this check. */
 	(void) htable_run_sql(InvalidOid, "SET CONSTRAINTS ALL IMMEDIATE");
 	if (writes_other_rows(target, htable_current_batch.nkeys))
 		htable_refuse_batches("A trigger or a foreign key changes other rows of its table.");
-	foreach(lc, plan->rtable)
+	foreach_ptr(const RangeTblEntry, rte, plan->rtable)
 	{
-		const RangeTblEntry *rte = lfirst(lc);
 		bool		has_rows = rte->rtekind == RTE_RELATION && rte->relkind != RELKIND_VIEW &&
 			rte->relkind != RELKIND_PARTITIONED_TABLE;
 

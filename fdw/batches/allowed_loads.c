@@ -25,12 +25,10 @@
 static const CommonTableExpr *
 find_cte(const RangeTblEntry *rte, const List *queries)
 {
-	ListCell   *lc;
-
-	foreach(lc, ((const Query *) list_nth(queries, (int) rte->ctelevelsup))->cteList)
+	foreach_ptr(const CommonTableExpr, expr, ((const Query *) list_nth(queries, (int) rte->ctelevelsup))->cteList)
 	{
-		if (strcmp(((const CommonTableExpr *) lfirst(lc))->ctename, rte->ctename) == 0)
-			return lfirst(lc);
+		if (strcmp(expr->ctename, rte->ctename) == 0)
+			return expr;
 	}
 	elog(ERROR, "could not find CTE \"%s\"", rte->ctename);
 }
@@ -138,15 +136,13 @@ key_may_vary(Query *insert)
 	Oid			relid = rt_fetch(insert->resultRelation, insert->rtable)->relid;
 	const HtableMapping *mapping = htable_is_hbase_foreign_table(relid) ? htable_mapping_make(relid) : NULL;
 	Bitmapset  *keys = NULL;
-	ListCell   *lc;
 
 	if (insert->onConflict != NULL)
 		pull_varattnos((Node *) insert->onConflict->arbiterElems, insert->resultRelation, &keys);
 	for (int i = 0; mapping != NULL && mapping->options->shape == HTABLE_SHAPE_ROW && i < mapping->nkeys; i++)
 		keys = bms_add_member(keys, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
-	foreach(lc, insert->targetList)
+	foreach_ptr(TargetEntry, entry, insert->targetList)
 	{
-		TargetEntry *entry = lfirst(lc);
 		bool		is_key = keys == NULL || bms_is_member(entry->resno - FirstLowInvalidHeapAttributeNumber, keys);
 
 		if (is_key && depends_on(has_varying_value, (Node *) entry, list_make1(insert)))
@@ -291,12 +287,11 @@ static Oid
 find_table_of_files(Query *query, const List *tables)
 {
 	List	   *sources = NIL;
-	const ListCell *lc;
 
-	foreach(lc, tables)
+	foreach_oid(table_oid, tables)
 	{
-		if (is_file_table(lfirst_oid(lc)))
-			sources = lappend_oid(sources, lfirst_oid(lc));
+		if (is_file_table(table_oid))
+			sources = lappend_oid(sources, table_oid);
 	}
 	if (query->commandType != CMD_INSERT || list_length(sources) != 1)
 		htable_refuse_batches("It is not an INSERT that names one table of files, once.");
@@ -362,18 +357,17 @@ static Oid
 survey_target(Oid relid, Partitions *partitions)
 {
 	List	   *members = list_make1_oid(relid);
-	ListCell   *lc;
 
 	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE)
 		members = find_all_inheritors(relid, AccessShareLock, NULL);
-	foreach(lc, members)
+	foreach_oid(member_oid, members)
 	{
-		Relation	rel = table_open(lfirst_oid(lc), NoLock);
+		Relation	rel = table_open(member_oid, NoLock);
 
 		count_partition(partitions, rel);
 		table_close(rel, NoLock);
-		if (htable_added_parent(lfirst_oid(lc)) == relid)
-			relid = lfirst_oid(lc);
+		if (htable_added_parent(member_oid) == relid)
+			relid = member_oid;
 	}
 	return relid;
 }

@@ -222,10 +222,9 @@ static void
 settle_entries(void *arg)
 {
 	Call	   *call = arg;
-	ListCell   *lc;
 
-	foreach(lc, call->entries)
-		htable_settle_entry(&call->run, &call->target, *(int64 *) lfirst(lc));
+	foreach_ptr(int64, entry, call->entries)
+		htable_settle_entry(&call->run, &call->target, *entry);
 }
 
 static void

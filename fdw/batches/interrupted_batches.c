@@ -48,11 +48,9 @@ htable_journal_entries_of_run(const HtableRun *run)
 void
 htable_remove_entries_of_run(const HtableRun *run)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_journal_entries_of_run(run))
+	foreach_ptr(int64, item, htable_journal_entries_of_run(run))
 	{
-		const HtableIncompleteCommit *kept = htable_journal_read_entry(*(int64 *) lfirst(lc), true);
+		const HtableIncompleteCommit *kept = htable_journal_read_entry(*item, true);
 
 		if (kept != NULL)
 			htable_journal_remove(kept);
@@ -117,7 +115,6 @@ htable_settle_entry(HtableRun *run, const HtableBatchTarget *target, int64 id)
 	List	   *keys[NUM_KEY_FATES] = {NIL};
 	HtableBatch batch;
 	KeyFate    *fates;
-	ListCell   *lc;
 
 	htable_count_rows_of_run(run, 0, 0);
 	if ((batch = htable_first_batch(run, 0, false)).nkeys == 0)
@@ -125,10 +122,8 @@ htable_settle_entry(HtableRun *run, const HtableBatchTarget *target, int64 id)
 	if (!is_for_operator)
 		rows = htable_journal_finish_entry(&kept, htable_journal_write_doubtful_rows, true);
 	fates = palloc0_array(KeyFate, batch.nkeys);
-	foreach(lc, rows)
+	foreach_ptr(const HtableJournalRow, row, rows)
 	{
-		const HtableJournalRow *row = lfirst(lc);
-
 		if (writes_anything(row) && writes_table(row, table_name))
 			set_fate_of_keys(fates, &batch, &row->item, is_for_operator ? KEY_IS_UNKNOWN : fate_of_item(row));
 	}

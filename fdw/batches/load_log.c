@@ -64,12 +64,9 @@ execute_for_files(const char *sql, const HtableLoad *load, const List *files, co
 	ArrayBuildState *sizes = initArrayResult(INT8OID, CurrentMemoryContext, false);
 	ArrayBuildState *times = initArrayResult(TIMESTAMPTZOID, CurrentMemoryContext, false);
 	MemoryContext context = CurrentMemoryContext;
-	const ListCell *lc;
 
-	foreach(lc, files)
+	foreach_ptr(const HtableFileEntry, file, files)
 	{
-		const HtableFileEntry *file = lfirst(lc);
-
 		accumArrayResult(paths, CStringGetTextDatum(htable_host_text(file->path)), false, TEXTOID, context);
 		accumArrayResult(sizes, UInt64GetDatum(file->size), false, INT8OID, context);
 		accumArrayResult(times, htable_instant_show(TIMESTAMPTZOID, file->modified), false, TIMESTAMPTZOID, context);
@@ -185,15 +182,13 @@ htable_find_unloaded_files(const HtableLoad *load, const List *listing)
 		" WHERE loaded_at IS NULL OR (log.size, log.modified, statement) <> (listed.size, listed.modified, $3)"
 		" ORDER BY interrupted IS NOT TRUE, listed.modified, place";
 	List	   *files = NIL;
-	ListCell   *lc;
 
 	if (!has_row(load, "true"))
 		settle_rows_of_former_target(load, listing);
 	if (has_row(load, "loaded_at IS NULL"))
 		forget_errors_of_unlisted_files(load, listing);
-	foreach(lc, execute_for_files(psprintf(sql, lock_log(load)), load, listing, ""))
+	foreach_ptr(const Datum, row, execute_for_files(psprintf(sql, lock_log(load)), load, listing, ""))
 	{
-		const Datum *row = lfirst(lc);
 		const HtableFileEntry *entry = list_nth(listing, (int) DatumGetInt64(row[PLACE]) - 1);
 		HtableUnloadedFile *file = palloc_object(HtableUnloadedFile);
 		bool		has_rows = DatumGetBool(row[HAS_ROWS]);
@@ -232,11 +227,10 @@ void
 htable_log_loaded_files(const HtableLoad *load, const List *files)
 {
 	bool		has_rows = false;
-	const ListCell *lc;
 
 	/* ON CONFLICT would double the cost of a row. */
-	foreach(lc, files)
-		has_rows |= ((const HtableUnloadedFile *) lfirst(lc))->is_in_log;
+	foreach_ptr(const HtableUnloadedFile, file, files)
+		has_rows |= file->is_in_log;
 	log_files(load, files, "now(), false, NULL", has_rows ? REPLACE_ROW : "", "");
 }
 

@@ -79,12 +79,10 @@ static void
 log_interrupted_runs(void *arg)
 {
 	Call	   *call = arg;
-	ListCell   *lc;
 
 	htable_create_load_log(&call->load);
-	foreach(lc, htable_find_runs_of_loads(call->load.target))
+	foreach_ptr(HtableRun, run, htable_find_runs_of_loads(call->load.target))
 	{
-		HtableRun  *run = lfirst(lc);
 		HtableLoad	its_load = {run->statement, call->load.target, run->server};
 
 		if (!may_have_written_part(call, run))
@@ -111,11 +109,9 @@ static void
 end_interrupted_runs(void *arg)
 {
 	Call	   *call = arg;
-	ListCell   *lc;
 
-	foreach(lc, call->interrupted_runs)
+	foreach_ptr(const HtableRun, run, call->interrupted_runs)
 	{
-		const HtableRun *run = lfirst(lc);
 		HtableLoad	its_load = {run->statement, call->load.target, run->server};
 		bool		is_complete = htable_files_are_loaded(&its_load, files_of_run(run), run->started_at);
 		bool		needs_operator = strcmp(run->statement, call->load.statement) == 0 && !call->load.can_complete;
@@ -188,15 +184,10 @@ begin_run(void *arg)
 {
 	Call	   *call = arg;
 	List	   *keys = NIL;
-	ListCell   *lc;
 
-	foreach(lc, call->group)
-	{
-		const HtableFileEntry *file = lfirst(lc);
-
+	foreach_ptr(const HtableFileEntry, file, call->group)
 		keys = lappend(keys, cstring_to_text(psprintf(KEY_FORMAT, (unsigned long long) file->size,
 													  (long long) file->modified, file->path)));
-	}
 	call->run = htable_create_run(call->load.target, call->load.statement, call->load.server);
 	htable_add_batch(&call->run, keys, false);
 }

@@ -76,13 +76,12 @@ static List *
 find_runs(const char *condition, const HtableParameter *parameters)
 {
 	List	   *runs = NIL;
-	ListCell   *lc;
 
-	foreach(lc, execute(psprintf("SELECT id, rows_changed, rows_left,"
-								 " (SELECT coalesce(max(batch), 0) FROM %s WHERE run = id), origin, target, statement,"
-								 " server, started_at FROM %s WHERE %s", KEYS, RUNS, condition), parameters))
+	foreach_ptr(const Datum, row,
+				execute(psprintf("SELECT id, rows_changed, rows_left,"
+				" (SELECT coalesce(max(batch), 0) FROM %s WHERE run = id), origin, target, statement,"
+				" server, started_at FROM %s WHERE %s", KEYS, RUNS, condition), parameters))
 	{
-		const Datum *row = lfirst(lc);
 		HtableRun  *run = palloc_object(HtableRun);
 
 		*run = (HtableRun) {

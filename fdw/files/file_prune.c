@@ -197,11 +197,9 @@ store_partition_values_in_slot(HtablePruner *pruner, const char *directory)
 	TupleTableSlot *slot = pruner->econtext->ecxt_scantuple;
 	List	   *partitions = htable_parse_path_partitions(directory);
 	Bitmapset  *known = NULL;
-	ListCell   *lc;
 
-	foreach(lc, pruner->columns)
+	foreach_ptr(PruningColumn, column, pruner->columns)
 	{
-		PruningColumn *column = lfirst(lc);
 		int			index = pruner->table->fields[column->field].index;
 
 		column->partition = htable_find_partition_of_column(pruner->table, column->field, partitions, NULL);
@@ -223,7 +221,6 @@ htable_pruner_keeps_directory(void *arg, const char *directory)
 	Bitmapset  *known = store_partition_values_in_slot(pruner, directory);
 	Bitmapset  *refuting = NULL;
 	bool		admits = true;
-	ListCell   *lc;
 
 	for (int i = 0; i < list_length(pruner->conditions) && admits; i++)
 	{
@@ -237,12 +234,8 @@ htable_pruner_keeps_directory(void *arg, const char *directory)
 		if (!admits)
 			refuting = bms_intersect(condition->columns, known);
 	}
-	foreach(lc, pruner->columns)
-	{
-		const PruningColumn *column = lfirst(lc);
-
+	foreach_ptr(const PruningColumn, column, pruner->columns)
 		pruner->table->fields[column->field].prunes |= bms_is_member(column->member, refuting);
-	}
 	MemoryContextSwitchTo(caller);
 	ResetExprContext(pruner->econtext);
 	return admits;
@@ -266,16 +259,13 @@ htable_list_files_with_pruning(HtablePruner *pruner, HtableFileStorage *storage)
 	HtableFileTable *table = pruner->table;
 	bool		pruned_wrongly = false;
 	List	   *files;
-	ListCell   *lc;
 
 	for (int i = 0; i < table->nfields; i++)
 		table->fields[i].prunes = false;
 	files = htable_file_search(&(HtableFileSearch) {storage, table, pruner->econtext->ecxt_estate,
 													htable_pruner_keeps_directory, pruner});
-	foreach(lc, pruner->columns)
+	foreach_ptr(PruningColumn, column, pruner->columns)
 	{
-		PruningColumn *column = lfirst(lc);
-
 		if (table->fields[column->field].prunes && !htable_column_is_partition_only(table, column->field) &&
 			htable_field_overrides_partition(table, storage, column->field, files))
 			pruned_wrongly = column->is_in_records = true;

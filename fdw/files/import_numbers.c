@@ -62,14 +62,9 @@ static int
 forms_of_all_numbers(const HtableImportSample *sample)
 {
 	int			forms = 0;
-	ListCell   *lc;
 
-	foreach(lc, sample->fields)
-	{
-		const HtableFileField *field = lfirst(lc);
-
+	foreach_ptr(const HtableFileField, field, sample->fields)
 		forms |= has_numbers(field) ? field->number_forms : 0;
-	}
 	return forms;
 }
 
@@ -163,15 +158,14 @@ is_contradicted_by_thousands(const HtableImportSample *sample, const HtableFileF
 		HTABLE_NOTATION_GROUPED_POINT;
 	bool		is_proved = sample->user_gave_separator ||
 		(field->number_forms & (HTABLE_NUMBER_FRACTION | HTABLE_NUMBERS_GROUPED));
-	ListCell   *lc;
 
 	if (is_proved || !(field->number_forms & HTABLE_NUMBER_AMBIGUOUS))
 		return false;
 	if (sample->options->format != HTABLE_FORMAT_CSV)
 		return (all_forms & HTABLE_NUMBER_MILLIONS) != 0;
-	foreach(lc, sample->fields)
+	foreach_ptr(const HtableFileField, item, sample->fields)
 	{
-		if (((const HtableFileField *) lfirst(lc))->notations.seen & contrary)
+		if (item->notations.seen & contrary)
 			return true;
 	}
 	return false;

@@ -297,7 +297,6 @@ decode_fields_into_columns(HtableFileReadState *read, rc_avro_cursor *cursor, co
 	const HtableFileTable *table = read->table;
 	NullableDatum result = {0};
 	HtableBadValue bad_buffer;
-	ListCell   *cell;
 
 	for (int i = 0; i < record->count; i++)
 	{
@@ -314,11 +313,11 @@ decode_fields_into_columns(HtableFileReadState *read, rc_avro_cursor *cursor, co
 			htable_file_end_column(read, good, &result, bad);
 		}
 	}
-	foreach(cell, layout->ambiguous)
+	foreach_int(ambiguou, layout->ambiguous)
 	{
-		HtableBadValue *bad = htable_file_begin_column(read, &table->fields[lfirst_int(cell)], &bad_buffer);
+		HtableBadValue *bad = htable_file_begin_column(read, &table->fields[ambiguou], &bad_buffer);
 
-		htable_file_end_column(read, htable_report_ambiguous_field(table->field_names[lfirst_int(cell)], bad),
+		htable_file_end_column(read, htable_report_ambiguous_field(table->field_names[ambiguou], bad),
 							   &result, bad);
 	}
 }

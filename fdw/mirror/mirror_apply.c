@@ -103,12 +103,11 @@ ask_if_changes_are_visible(const HtableMirrorRel *mrel, const List *entries)
 	rc_readpoints *points;
 	rc_error	err;
 	rc_status	status;
-	ListCell   *lc;
 
-	foreach(lc, entries)
+	foreach_ptr(HtableQueueEntry, entry, entries)
 	{
-		changes[foreach_current_index(lc)] = ((HtableQueueEntry *) lfirst(lc))->changes;
-		changes[foreach_current_index(lc)].table = htable_text_bytes(mrel->mapping->table_name);
+		changes[foreach_current_index(entry)] = entry->changes;
+		changes[foreach_current_index(entry)].table = htable_text_bytes(mrel->mapping->table_name);
 	}
 	htable_session_set_deadline(connection);
 	status = rc_readpoints_open(htable_session_client(connection), changes, list_length(entries), mrel->timeout_ms,
@@ -127,15 +126,14 @@ sorted_changed_keys_with_prefix(rc_bytes prefix, const List *entries, int *n)
 {
 	rc_bytes   *keys;
 	int			capacity = 0;
-	ListCell   *lc;
 
-	foreach(lc, entries)
-		capacity += (int) ((HtableQueueEntry *) lfirst(lc))->changes.nkeys;
+	foreach_ptr(HtableQueueEntry, entry, entries)
+		capacity += (int) entry->changes.nkeys;
 	keys = palloc(sizeof(rc_bytes) * capacity);
 	*n = 0;
-	foreach(lc, entries)
+	foreach_ptr(HtableQueueEntry, entry, entries)
 	{
-		rc_changes	changes = ((HtableQueueEntry *) lfirst(lc))->changes;
+		rc_changes	changes = entry->changes;
 		rc_bytes	key;
 
 		for (uint32 i = 0; i < changes.nkeys && rc_changes_next_row_key(&changes.keys, &key); i++)
@@ -152,11 +150,10 @@ schedule_requested_comparisons(const HtableMirrorRel *mrel, const List *entries)
 {
 	HtableRegions regions = {.n = -1};
 	List	   *ranges = NIL;
-	ListCell   *lc;
 
-	foreach(lc, entries)
+	foreach_ptr(HtableQueueEntry, entry, entries)
 	{
-		rc_changes	changes = ((HtableQueueEntry *) lfirst(lc))->changes;
+		rc_changes	changes = entry->changes;
 		rc_bytes	key;
 
 		if (changes.nkeys > 0)
@@ -220,12 +217,10 @@ apply_visible_queue_entries(HtableMirrorRel *mrel, const List *entries, bool *re
 	List	   *unread;
 	rc_bytes   *keys;
 	int			n;
-	ListCell   *lc;
 
-	foreach(lc, entries)
+	foreach_ptr(HtableQueueEntry, entry, entries)
 	{
-		HtableQueueEntry *entry = lfirst(lc);
-		rc_change_visibility verdict = verdicts[foreach_current_index(lc)];
+		rc_change_visibility verdict = verdicts[foreach_current_index(entry)];
 
 		if (verdict == RC_NOT_YET_VISIBLE &&
 			TimestampDifferenceExceeds(entry->received, GetCurrentTimestamp(), ASSUME_CHANGE_VISIBLE_AFTER_MS))

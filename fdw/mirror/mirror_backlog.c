@@ -24,11 +24,10 @@ find_or_add_watched_table(const HtableMirror *mirror)
 {
 	MemoryContext caller;
 	WatchedTable *table;
-	ListCell   *lc;
 
-	foreach(lc, watched)
-		if (strcmp(((WatchedTable *) lfirst(lc))->table_name, mirror->table_name) == 0)
-			return lfirst(lc);
+	foreach_ptr(WatchedTable, item, watched)
+		if (strcmp(item->table_name, mirror->table_name) == 0)
+			return item;
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	table = palloc0(sizeof(WatchedTable));
 	table->table_name = pstrdup(mirror->table_name);
@@ -42,10 +41,8 @@ find_or_add_watched_table(const HtableMirror *mirror)
 static bool
 any_mirror_has_table(const List *mirrors, const char *table_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, mirrors)
-		if (strcmp(((HtableMirror *) lfirst(lc))->table_name, table_name) == 0)
+	foreach_ptr(HtableMirror, mirror, mirrors)
+		if (strcmp(mirror->table_name, table_name) == 0)
 			return true;
 	return false;
 }
@@ -66,10 +63,10 @@ htable_backlog_set_watched_tables(List *mirrors, List *findings)
 		pfree(table);
 		watched = foreach_delete_current(watched, lc);
 	}
-	foreach(lc, findings)
+	foreach_ptr(HtablePeerCheckResult, result, findings)
 		rc_backlog_watch_set_all_families(
-			find_or_add_watched_table(((HtablePeerCheckResult *) lfirst(lc))->mirror)->watch,
-			((HtablePeerCheckResult *) lfirst(lc))->all_families);
+			find_or_add_watched_table(result->mirror)->watch,
+			result->all_families);
 }
 
 static rc_status
@@ -126,16 +123,16 @@ htable_backlog_poll(List *mirrors, Oid role)
 	foreach(lc, mirrors)
 		find_or_add_watched_table(lfirst(lc));
 	watches = palloc(sizeof(rc_backlog_watch *) * list_length(watched));
-	foreach(lc, watched)
-		watches[foreach_current_index(lc)] = ((WatchedTable *) lfirst(lc))->watch;
+	foreach_ptr(WatchedTable, table, watched)
+		watches[foreach_current_index(table)] = table->watch;
 	if (htable_master_ask(connection, request_backlog_from_master, NULL, BACKLOG_REQUEST_TIMEOUT_MS,
 						  watches, &err) != RC_OK)
 		htable_raise(connection, "", &err);
-	foreach(lc, watched)
+	foreach_ptr(WatchedTable, table, watched)
 	{
-		rc_backlog	backlog = rc_backlog_watch_result(((WatchedTable *) lfirst(lc))->watch);
+		rc_backlog	backlog = rc_backlog_watch_result(table->watch);
 
-		publish_backlog(lfirst(lc), &backlog);
+		publish_backlog(table, &backlog);
 		logs = Max(logs, backlog.logs);
 		unsent_age = Max(unsent_age, backlog.unsent_age);
 	}

@@ -41,12 +41,9 @@ check_drop_of_mirrored_table(Oid table)
 	bool		checks = htable_is_read_only();
 	bool		warns = get_rel_relkind(table) == RELKIND_FOREIGN_TABLE && htable_worker_is_running(HTABLE_FOLLOWER);
 	List	   *mirrors = checks || warns ? htable_mirrors_with_both_tables() : NIL;
-	ListCell   *lc;
 
-	foreach(lc, mirrors)
+	foreach_ptr(const HtableMirror, mirror, mirrors)
 	{
-		const HtableMirror *mirror = lfirst(lc);
-
 		if (checks && (mirror->local == table || mirror->foreign == table || htable_is_mirror_list_table(table)))
 			htable_check_mirror_may_be_dropped("DROP of a mirror");
 		if (warns && mirror->foreign == table)

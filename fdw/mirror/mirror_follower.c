@@ -129,11 +129,9 @@ sync_schedule_with_mirror_list(void *arg)
 	FollowerWorkerState *follower = arg;
 	List	   *mirrors = htable_read_all_mirrors();
 	HASH_SEQ_STATUS walk;
-	ListCell   *lc;
 
-	foreach(lc, mirrors)
+	foreach_ptr(const HtableMirror, mirror, mirrors)
 	{
-		const HtableMirror *mirror = lfirst(lc);
 		TrackedMirror *tracked = find_or_add_tracked_mirror(follower, mirror);
 
 		tracked->is_listed = htable_mirror_tables_exist(mirror);
@@ -214,7 +212,6 @@ maintain_replication_peer(void *arg)
 	bool		has_peer_lock = htable_mirror_lock(HTABLE_LOCK_PEER, 0, false);
 	List	   *mirrors = htable_mirrors_with_both_tables();
 	List	   *findings;
-	ListCell   *lc;
 
 	if (mirrors == NIL && has_peer_lock)
 		remove_peer_and_exit();
@@ -226,8 +223,8 @@ maintain_replication_peer(void *arg)
 	}
 	findings = htable_peer_check_and_repair(mirrors, has_peer_lock, &follower->role);
 	htable_backlog_set_watched_tables(mirrors, findings);
-	foreach(lc, findings)
-		collect_mirror_update_if_changed(follower, ((HtablePeerCheckResult *) lfirst(lc))->mirror);
+	foreach_ptr(HtablePeerCheckResult, result, findings)
+		collect_mirror_update_if_changed(follower, result->mirror);
 }
 
 /*
@@ -257,16 +254,12 @@ store_mirror_update(void *arg)
 static void
 check_peer_and_store_results(FollowerWorkerState *follower)
 {
-	ListCell   *lc;
-
 	follower->updates = NIL;
 	follower->peer_check_at = DT_NOEND;
 	htable_mirror_problem_set(HTABLE_TROUBLE_PEER,
 							  htable_worker_run_get_error_text(maintain_replication_peer, follower));
-	foreach(lc, follower->updates)
+	foreach_ptr(MirrorUpdate, update, follower->updates)
 	{
-		MirrorUpdate *update = lfirst(lc);
-
 		if (htable_worker_run_get_error_text(store_mirror_update, update) == NULL)
 			update->tracked->truncations_seen = update->truncations_seen;
 	}

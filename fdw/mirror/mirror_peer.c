@@ -176,15 +176,12 @@ add_family_to_replicate(PeerCheck *check, HtableMirror *mirror, rc_feed wanted, 
 {
 	ReplicatedFamily *feed = NULL;
 	int			insert_at = 0;
-	ListCell   *lc;
 
-	foreach(lc, check->feeds)
+	foreach_ptr(ReplicatedFamily, other, check->feeds)
 	{
-		ReplicatedFamily *other = lfirst(lc);
-
 		if (strcmp(other->feed.table, wanted.table) != 0)
 			continue;
-		insert_at = foreach_current_index(lc);
+		insert_at = foreach_current_index(other);
 		if (rc_bytes_equal(other->feed.family, wanted.family))
 			feed = other;
 	}
@@ -301,12 +298,11 @@ static List *
 creators_and_owners_of_mirrors(List *mirrors)
 {
 	List	   *roles = NIL;
-	ListCell   *lc;
 
-	foreach(lc, mirrors)
-		roles = list_append_unique_oid(roles, ((const HtableMirror *) lfirst(lc))->creator);
-	foreach(lc, mirrors)
-		roles = list_append_unique_oid(roles, htable_owner_of_relation(((const HtableMirror *) lfirst(lc))->local));
+	foreach_ptr(const HtableMirror, mirror, mirrors)
+		roles = list_append_unique_oid(roles, mirror->creator);
+	foreach_ptr(const HtableMirror, mirror, mirrors)
+		roles = list_append_unique_oid(roles, htable_owner_of_relation(mirror->local));
 	return roles;
 }
 
@@ -332,15 +328,14 @@ connect_as_first_permitted_role(PeerCheck *check, const HtableMirror *mirror, Li
 {
 	Oid			serverid = mirror->serverid;
 	rc_error	err = {.status = RC_OK};
-	ListCell   *lc;
 
 	check->peer.id = mirror->peer;
-	foreach(lc, roles)
+	foreach_oid(role_oid, roles)
 	{
-		if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(lfirst_oid(lc))) ||
-			!htable_session_can_connect(serverid, lfirst_oid(lc)))
+		if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(role_oid)) ||
+			!htable_session_can_connect(serverid, role_oid))
 			continue;
-		check->role = lfirst_oid(lc);
+		check->role = role_oid;
 		check->connection = htable_session_hold(htable_session_acquire(serverid, check->role));
 		fill_wanted_peer_config(check);
 		if (try_peer_command(check, PEER_LIST, &err))
@@ -417,10 +412,8 @@ describe_other_user_of_peer(const PeerCheck *check)
 static bool
 may_be_peer_of_replaced_server(const PeerCheck *check, const rc_sink_peer *peer)
 {
-	ListCell   *lc;
-
-	foreach(lc, check->feeds)
-		if (rc_peers_peer_receives_feed(check->peers, peer->id, &((ReplicatedFamily *) lfirst(lc))->feed))
+	foreach_ptr(ReplicatedFamily, family, check->feeds)
+		if (rc_peers_peer_receives_feed(check->peers, peer->id, &family->feed))
 			return true;
 	return htable_is_own_mirror_address(&peer->sink);
 }
@@ -528,11 +521,10 @@ copy_families_to_peer_config(PeerCheck *check)
 {
 	rc_feed    *feeds = palloc(sizeof(rc_feed) * list_length(check->feeds));
 	bool		differ = !check->view.fits || check->view.nfeeds != list_length(check->feeds);
-	ListCell   *lc;
 
-	foreach(lc, check->feeds)
+	foreach_ptr(ReplicatedFamily, family, check->feeds)
 	{
-		rc_feed    *feed = &((ReplicatedFamily *) lfirst(lc))->feed;
+		rc_feed    *feed = &family->feed;
 
 		differ = differ || feed->mark == 0;
 		if (feed->mark == 0)
@@ -551,7 +543,6 @@ update_peer_and_family_scopes(PeerCheck *check)
 	static TimestampTz announced = 0;
 	bool		differ = copy_families_to_peer_config(check) ||
 		!listed_peer_or_default(check, (rc_sink_peer) {0}).tells_identity;
-	ListCell   *lc;
 
 	if (differ)
 		check_sink_is_reachable(check);
@@ -573,10 +564,8 @@ update_peer_and_family_scopes(PeerCheck *check)
 				(errmsg("htable_fdw has %s peer \"%s\" of HBase", check->view.fits ? "updated" : "added",
 						check->peer.id)));
 	}
-	foreach(lc, check->feeds)
+	foreach_ptr(ReplicatedFamily, feed, check->feeds)
 	{
-		ReplicatedFamily *feed = lfirst(lc);
-
 		if (!feed->scoped)
 			htable_master_change(check->connection, feed->feed.table, &scoping, &feed->feed.family, NULL);
 	}
@@ -592,12 +581,9 @@ static void
 update_source_hash(const PeerCheck *check, HtableMirror *mirror)
 {
 	uint64		marks = 0;
-	ListCell   *lc;
 
-	foreach(lc, check->feeds)
+	foreach_ptr(const ReplicatedFamily, feed, check->feeds)
 	{
-		const ReplicatedFamily *feed = lfirst(lc);
-
 		if (!list_member_ptr(feed->mirrors, mirror))
 			continue;
 		marks += feed->feed.mark;
@@ -677,7 +663,6 @@ htable_peer_check_and_repair(List *mirrors, bool repairs, Oid *role)
 {
 	PeerCheck	check = {.added = NULL};
 	const char *taken;
-	ListCell   *lc;
 
 	connect_as_first_permitted_role(&check, linitial(mirrors), creators_and_owners_of_mirrors(mirrors));
 	*role = check.role;
@@ -696,8 +681,8 @@ htable_peer_check_and_repair(List *mirrors, bool repairs, Oid *role)
 	htable_mirror_problem_set(HTABLE_TROUBLE_ABANDONED, abandoned_peers_warning(&check));
 	if (repairs)
 		update_peer_and_family_scopes(&check);
-	foreach(lc, check.findings)
-		update_source_hash(&check, ((HtablePeerCheckResult *) lfirst(lc))->mirror);
+	foreach_ptr(HtablePeerCheckResult, result, check.findings)
+		update_source_hash(&check, result->mirror);
 	return check.findings;
 }
 

@@ -244,10 +244,9 @@ void
 htable_private_list_delete(const List *entries)
 {
 	Relation	table = open_queue_table(RowExclusiveLock);
-	ListCell   *lc;
 
-	foreach(lc, entries)
-		CatalogTupleDelete(table, &((HtableQueueEntry *) lfirst(lc))->tid);
+	foreach_ptr(HtableQueueEntry, entry, entries)
+		CatalogTupleDelete(table, &entry->tid);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }
@@ -293,12 +292,9 @@ last_id_applied_by_all_mirrors(const char *table_name)
 {
 	List	   *mirrors = htable_read_all_mirrors();
 	XLogRecPtr	done = PG_UINT64_MAX;
-	ListCell   *lc;
 
-	foreach(lc, mirrors)
+	foreach_ptr(const HtableMirror, mirror, mirrors)
 	{
-		const HtableMirror *mirror = lfirst(lc);
-
 		if (strcmp(mirror->table_name, table_name) == 0)
 			done = Min(done, mirror->applied);
 	}

@@ -122,12 +122,11 @@ htable_reader_decode(HtableMirrorReader *reader, const rc_row *row)
 {
 	bool		good = row->ncells > 0 ? htable_decode_row(reader->decoder, row, reader->slot) :
 		htable_decode_key(reader->decoder, row->key, reader->slot);
-	ListCell   *lc;
 
-	foreach(lc, reader->attnos)
+	foreach_int(attno, reader->attnos)
 	{
-		reader->values[foreach_current_index(lc)] = reader->slot->tts_values[lfirst_int(lc) - 1];
-		reader->nulls[foreach_current_index(lc)] = reader->slot->tts_isnull[lfirst_int(lc) - 1];
+		reader->values[foreach_current_index(attno)] = reader->slot->tts_values[attno - 1];
+		reader->nulls[foreach_current_index(attno)] = reader->slot->tts_isnull[attno - 1];
 	}
 	return good;
 }
@@ -304,7 +303,6 @@ encode_remaining_row_keys(void *arg)
 {
 	ResumableRowLoop	   *pass = arg;
 	const HtableMirrorReader *reader = pass->reader;
-	ListCell   *lc;
 
 	while (pass->next < pass->n)
 	{
@@ -313,10 +311,10 @@ encode_remaining_row_keys(void *arg)
 
 		reset_per_row_memory(pass);
 		heap_deform_tuple(pass->tuples[i], reader->mrel->keys, reader->values, reader->nulls);
-		foreach(lc, reader->attnos)
+		foreach_int(attno, reader->attnos)
 		{
-			reader->slot->tts_values[lfirst_int(lc) - 1] = reader->values[foreach_current_index(lc)];
-			reader->slot->tts_isnull[lfirst_int(lc) - 1] = reader->nulls[foreach_current_index(lc)];
+			reader->slot->tts_values[attno - 1] = reader->values[foreach_current_index(attno)];
+			reader->slot->tts_isnull[attno - 1] = reader->nulls[foreach_current_index(attno)];
 		}
 		key = htable_key_of_slot(reader->mrel->mapping, reader->slot, NULL);
 		MemoryContextSwitchTo(pass->results);

@@ -139,11 +139,9 @@ static void
 check_local_table_is_permanent(const HtableMirrorRel *mrel)
 {
 	List	   *parts = htable_mirror_rel_partitions(mrel);
-	ListCell   *lc;
 
-	foreach(lc, parts)
+	foreach_oid(relid, parts)
 	{
-		Oid			relid = lfirst_oid(lc);
 		char		kind = get_rel_relkind(relid);
 		bool		is_table = (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE) &&
 			!IsCatalogRelationOid(relid);
@@ -399,26 +397,23 @@ htable_row_keys_decode_uniquely(const HtableMirrorRel *mrel)
 static void
 append_options(StringInfo out, List *options)
 {
-	ListCell   *lc;
-
-	foreach(lc, options)
-		appendStringInfo(out, " %s=%s", lfirst_node(DefElem, lc)->defname, defGetString(lfirst_node(DefElem, lc)));
+	foreach_node(DefElem, def, options)
+		appendStringInfo(out, " %s=%s", def->defname, defGetString(def));
 }
 
 static void
 append_table_declaration(StringInfo out, const HtableMirrorRel *mrel)
 {
 	const HtableMapping *mapping = mrel->mapping;
-	ListCell   *lc;
 
 	append_options(out, GetForeignTable(mapping->relid)->options);
 	appendStringInfo(out, " %s %d %u", mapping->table_name, (int) mapping->options->encoding,
 					 mrel->local->rd_rel->relowner);
 	for (int i = 0; i < mapping->nfamilies; i++)
 		appendBinaryStringInfo(out, (const char *) mapping->families[i].data, (int) mapping->families[i].len);
-	foreach(lc, mrel->attnos)
+	foreach_int(attno, mrel->attnos)
 	{
-		const HtableColumn *column = htable_mapping_column(mapping, lfirst_int(lc));
+		const HtableColumn *column = htable_mapping_column(mapping, attno);
 
 		appendStringInfo(out, " %s %u %d %d", column->name, column->typid, column->typmod,
 						 get_attnum(RelationGetRelid(mrel->local), column->name));
@@ -446,7 +441,6 @@ htable_mirror_resync_fingerprint(const HtableMirrorRel *mrel, uint64 source)
 	List	   *parts = htable_mirror_rel_partitions(mrel);
 	StringInfoData out;
 	struct stat file;
-	ListCell   *lc;
 
 	/* The timeline and inode reveal a promoted standby or a restored backup, which may lack acknowledged keys. */
 	initStringInfo(&out);
@@ -454,9 +448,9 @@ htable_mirror_resync_fingerprint(const HtableMirrorRel *mrel, uint64 source)
 					 stat("PG_VERSION", &file) == 0 ? (uint64) file.st_ino : 0);
 	append_table_declaration(&out, mrel);
 	/* TRUNCATE gives a table a new relfilenode. */
-	foreach(lc, parts)
+	foreach_oid(part_oid, parts)
 	{
-		Relation	part = relation_open(lfirst_oid(lc), NoLock);
+		Relation	part = relation_open(part_oid, NoLock);
 
 		appendStringInfo(&out, " %u", part->rd_rel->relfilenode);
 		relation_close(part, NoLock);

@@ -61,16 +61,14 @@ read_rows_of_equivalent_keys(const HtableMirrorRel *mrel, const List *deletes)
 {
 	rc_bytes   *keys;
 	int			n = 0;
-	ListCell   *lc;
-	ListCell   *key;
 
-	foreach(lc, deletes)
-		n += list_length(((TentativeDelete *) lfirst(lc))->keys);
+	foreach_ptr(TentativeDelete, delete, deletes)
+		n += list_length(delete->keys);
 	keys = palloc(sizeof(rc_bytes) * n);
 	n = 0;
-	foreach(lc, deletes)
-		foreach(key, ((TentativeDelete *) lfirst(lc))->keys)
-			keys[n++] = *(rc_bytes *) lfirst(key);
+	foreach_ptr(TentativeDelete, delete, deletes)
+		foreach_ptr(rc_bytes, bytes, delete->keys)
+			keys[n++] = *bytes;
 	return htable_mirror_read_rows_by_key(mrel, keys, htable_mirror_sort_keys(keys, n), HTABLE_READ_ROWS);
 }
 
@@ -80,11 +78,10 @@ cancel_delete_if_row_may_exist(const HtableMirrorRel *mrel, const TentativeDelet
 {
 	bool		exists = false;
 	bool		is_known = true;
-	ListCell   *lc;
 
-	foreach(lc, pending->keys)
+	foreach_ptr(rc_bytes, bytes, pending->keys)
 	{
-		rc_bytes	key = *(rc_bytes *) lfirst(lc);
+		rc_bytes	key = *bytes;
 
 		if (htable_batch_find_row(batch, key) != NULL)
 			exists = true;
@@ -110,17 +107,17 @@ add_rows_of_equivalent_keys(const HtableMirrorRel *mrel, List *rows, List **unre
 	HtableRowBatch others;
 	ListCell   *lc;
 
-	foreach(lc, rows)
-		if (!((HtableMirrorRow *) lfirst(lc))->exists && ((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
-			gone = lappend(gone, lfirst(lc));
+	foreach_ptr(HtableMirrorRow, row, rows)
+		if (!row->exists && row->tuple != NULL)
+			gone = lappend(gone, row);
 	deletes = gone != NIL ? find_deletes_with_equivalent_keys(mrel, gone) : NIL;
 	htable_noncanonical_keys_update(mrel, rows);
 	if (deletes == NIL)
 		return rows;
 	others = read_rows_of_equivalent_keys(mrel, deletes);
-	foreach(lc, deletes)
-		if (!cancel_delete_if_row_may_exist(mrel, lfirst(lc), &others))
-			*unresolved = lappend(*unresolved, ((TentativeDelete *) lfirst(lc))->gone);
+	foreach_ptr(TentativeDelete, delete, deletes)
+		if (!cancel_delete_if_row_may_exist(mrel, delete, &others))
+			*unresolved = lappend(*unresolved, delete->gone);
 	htable_noncanonical_keys_update(mrel, others.rows);
 	/* The later read of a key replaces the earlier one. */
 	foreach(lc, rows)
@@ -240,7 +237,6 @@ htable_mirror_reread_and_apply(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 		bool		timed_out = batch.failure != NULL && batch.failure->status == RC_OPERATION_TIMEOUT;
 		List	   *unresolved;
 		int			done = apply_keys_covered_by_batch(mrel, keys, asked, &batch, &unresolved);
-		ListCell   *lc;
 
 		if (batch.failure != NULL && !timed_out && asked - done == 1)
 			record_unreadable_row_as_failed(mrel, keys[done++], batch.failure);
@@ -248,8 +244,8 @@ htable_mirror_reread_and_apply(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 		keys += done;
 		n -= done;
 		MemoryContextSwitchTo(caller);
-		foreach(lc, unresolved)
-			unread = lappend(unread, palloc_key(((HtableMirrorRow *) lfirst(lc))->key));
+		foreach_ptr(HtableMirrorRow, row, unresolved)
+			unread = lappend(unread, palloc_key(row->key));
 		if (timed_out && timeouts++ == 0)
 			n = set_aside_keys_of_unresponsive_regions(mrel, keys, n, &unread);
 	}
@@ -270,11 +266,10 @@ htable_failed_rows_retry(HtableMirrorRel *mrel, const List *failures)
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(failures));
 	List	   *unread;
 	int			n = 0;
-	ListCell   *lc;
 
-	foreach(lc, failures)
+	foreach_ptr(HtableFailedRow, failure, failures)
 	{
-		HtableMirrorRow row = {.key = ((HtableFailedRow *) lfirst(lc))->key};
+		HtableMirrorRow row = {.key = failure->key};
 
 		if (rc_bytes_equal((rc_bytes) {row.key.data, Min(row.key.len, prefix.len)}, prefix))
 			keys[n++] = row.key;

@@ -125,10 +125,9 @@ htable_execute_sql_over_rows(const char *sql, const List *rows, TupleDesc desc)
 {
 	Tuplestorestate *tuples = tuplestore_begin_heap(false, false, work_mem);
 	int64		changed;
-	ListCell   *lc;
 
-	foreach(lc, rows)
-		tuplestore_puttuple(tuples, ((HtableMirrorRow *) lfirst(lc))->tuple);
+	foreach_ptr(HtableMirrorRow, row, rows)
+		tuplestore_puttuple(tuples, row->tuple);
 	execute_with_tuples(sql, tuples, desc);
 	changed = (int64) SPI_processed;
 	SPI_finish();
@@ -144,17 +143,16 @@ tuplestore_with_row_numbers(const List *rows, TupleDesc desc, TupleDesc *numbere
 	Tuplestorestate *tuples = tuplestore_begin_heap(false, false, work_mem);
 	Datum	   *values = palloc(sizeof(Datum) * (desc->natts + 1));
 	bool	   *nulls = palloc0(sizeof(bool) * (desc->natts + 1));
-	ListCell   *lc;
 
 	*numbered = CreateTemplateTupleDesc(desc->natts + 1);
 	for (AttrNumber i = 1; i <= desc->natts; i++)
 		TupleDescCopyEntry(*numbered, i, desc, i);
 	TupleDescInitEntry(*numbered, (AttrNumber) (desc->natts + 1), ROW_NUMBER_COLUMN, INT4OID, -1, 0);
 	compat_finish_tuple_desc(*numbered);
-	foreach(lc, rows)
+	foreach_ptr(HtableMirrorRow, row, rows)
 	{
-		heap_deform_tuple(((HtableMirrorRow *) lfirst(lc))->tuple, desc, values, nulls);
-		values[desc->natts] = Int32GetDatum(foreach_current_index(lc));
+		heap_deform_tuple(row->tuple, desc, values, nulls);
+		values[desc->natts] = Int32GetDatum(foreach_current_index(row));
 		tuplestore_putvalues(tuples, *numbered, values, nulls);
 	}
 	return tuples;

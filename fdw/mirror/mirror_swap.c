@@ -38,11 +38,10 @@ columns_of_unique_constraints(Relation part, SwapConstraints *rules)
 {
 	List	   *indexes = RelationGetIndexList(part);
 	Bitmapset  *attnos = NULL;
-	ListCell   *lc;
 
-	foreach(lc, indexes)
+	foreach_oid(index_oid, indexes)
 	{
-		Relation	index = index_open(lfirst_oid(lc), AccessShareLock);
+		Relation	index = index_open(index_oid, AccessShareLock);
 
 		if (index->rd_index->indisunique || index->rd_index->indisexclusion)
 		{
@@ -107,11 +106,10 @@ swap_constraints_of_mirror(const HtableMirrorRel *mrel)
 {
 	List	   *parts = htable_mirror_rel_partitions(mrel);
 	SwapConstraints rules = {.unique = NULL};
-	ListCell   *lc;
 
-	foreach(lc, parts)
+	foreach_oid(part_oid, parts)
 	{
-		Relation	part = relation_open(lfirst_oid(lc), NoLock);
+		Relation	part = relation_open(part_oid, NoLock);
 
 		collect_swap_constraints(mrel, part, &rules);
 		relation_close(part, NoLock);
@@ -231,11 +229,9 @@ record_old_and_wanted_values(const HtableMirrorRel *mrel, HTAB *values, const Bi
 static List *
 adjust_obtainable_value_counts(const UniqueValue *value, int change, List *stuck)
 {
-	ListCell   *lc;
-
-	foreach(lc, value->takers)
-		if ((((SwapRow *) lfirst(lc))->obtainable += change) == 0)
-			stuck = lappend(stuck, lfirst(lc));
+	foreach_ptr(SwapRow, row, value->takers)
+		if ((row->obtainable += change) == 0)
+			stuck = lappend(stuck, row);
 	return stuck;
 }
 
@@ -248,7 +244,6 @@ find_rows_that_cannot_swap(HTAB *values, SwapRow *swappers, int n)
 {
 	List	   *stuck = NIL;
 	HASH_SEQ_STATUS walk;
-	ListCell   *lc;
 
 	hash_seq_init(&walk, values);
 	for (const UniqueValue *value; (value = hash_seq_search(&walk)) != NULL;)
@@ -258,9 +253,9 @@ find_rows_that_cannot_swap(HTAB *values, SwapRow *swappers, int n)
 		if (swappers[i].obtainable == 0)
 			stuck = lappend(stuck, &swappers[i]);
 	for (int i = 0; i < list_length(stuck); i++)
-		foreach(lc, ((SwapRow *) list_nth(stuck, i))->old_values)
-			if (--((UniqueValue *) lfirst(lc))->holders == 0)
-				stuck = adjust_obtainable_value_counts(lfirst(lc), -1, stuck);
+		foreach_ptr(UniqueValue, item, ((SwapRow *) list_nth(stuck, i))->old_values)
+			if (--item->holders == 0)
+				stuck = adjust_obtainable_value_counts(item, -1, stuck);
 }
 
 List *

@@ -225,11 +225,10 @@ static const char *
 latest_error_of_mirror(const MirrorStatus *status)
 {
 	const HtableFailedRow *last = NULL;
-	ListCell   *lc;
 
-	foreach(lc, status->failures)
-		if (last == NULL || ((HtableFailedRow *) lfirst(lc))->failed_at > last->failed_at)
-			last = lfirst(lc);
+	foreach_ptr(HtableFailedRow, row, status->failures)
+		if (last == NULL || row->failed_at > last->failed_at)
+			last = row;
 	return status->mirror->error != NULL || last == NULL ? status->mirror->error : last->error;
 }
 
@@ -265,11 +264,10 @@ Datum
 htable_mirrors(PG_FUNCTION_ARGS)
 {
 	List	   *mirrors = htable_mirrors_with_both_tables();
-	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(lc, mirrors)
-		if (htable_session_may_see(htable_owner_of_relation(((HtableMirror *) lfirst(lc))->local)))
-			emit_mirror_view_row((ReturnSetInfo *) fcinfo->resultinfo, lfirst(lc));
+	foreach_ptr(HtableMirror, mirror, mirrors)
+		if (htable_session_may_see(htable_owner_of_relation(mirror->local)))
+			emit_mirror_view_row((ReturnSetInfo *) fcinfo->resultinfo, mirror);
 	return (Datum) 0;
 }

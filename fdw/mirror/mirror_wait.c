@@ -76,12 +76,8 @@ check_can_wait_for_mirror(Oid local)
 static bool
 has_recently_conflicting_row(const MirrorWaitState *wait, const List *failures)
 {
-	ListCell   *lc;
-
-	foreach(lc, failures)
+	foreach_ptr(const HtableFailedRow, failure, failures)
 	{
-		const HtableFailedRow *failure = lfirst(lc);
-
 		if (failure->retry == HTABLE_RETRY_ALONE ||
 			(failure->retry == HTABLE_RETRY_SOON &&
 			 !TimestampDifferenceExceeds(Min(failure->failed_at, wait->passed_at), GetCurrentTimestamp(),

@@ -73,11 +73,10 @@ find_update_of_trigger_columns(const LocalTableWriter *writer)
 {
 	List	   *parts = htable_mirror_rel_partitions(writer->mrel);
 	Bitmapset  *watched = NULL;
-	ListCell   *lc;
 
-	foreach(lc, parts)
+	foreach_oid(part_oid, parts)
 	{
-		Relation	part = relation_open(lfirst_oid(lc), RowExclusiveLock);
+		Relation	part = relation_open(part_oid, RowExclusiveLock);
 
 		for (int i = 0; part->trigdesc != NULL && i < part->trigdesc->numtriggers; i++)
 			watched = add_update_of_trigger_columns(writer, watched, part, &part->trigdesc->triggers[i]);
@@ -175,17 +174,12 @@ merge_by_changed_columns(const LocalTableWriter *writer, const List *rows)
 	HtableQueryResult changes = query_changed_columns_per_row(writer, rows);
 	List	   *groups = NIL;
 	int64		changed = 0;
-	ListCell   *lc;
 
 	for (int i = 0; i < changes.n; i++)
 		groups = add_row_to_column_set_group(groups, columns_to_set(writer, changes.tuples[i], changes.desc),
 											 htable_source_row_of_result(&changes, i, rows));
-	foreach(lc, groups)
-	{
-		const SameColumnsRowGroup *group = lfirst(lc);
-
+	foreach_ptr(const SameColumnsRowGroup, group, groups)
 		changed += merge_rows_into_local_table(writer, group->rows, group->set, group->set == NULL);
-	}
 	return changed;
 }
 
@@ -251,13 +245,10 @@ static List *
 split_off_deleted_rows(const List *rows, List **gone)
 {
 	List	   *existing = NIL;
-	ListCell   *lc;
 
 	*gone = NIL;
-	foreach(lc, rows)
+	foreach_ptr(HtableMirrorRow, row, rows)
 	{
-		HtableMirrorRow *row = lfirst(lc);
-
 		row->error = NULL;
 		if (row->exists)
 			existing = lappend(existing, row);
@@ -282,12 +273,9 @@ static List *
 rows_with_error_kind(const List *rows, bool (*is_of_kind) (const ErrorData *error))
 {
 	List	   *found = NIL;
-	ListCell   *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(HtableMirrorRow, row, rows)
 	{
-		HtableMirrorRow *row = lfirst(lc);
-
 		if (row->tuple != NULL &&
 			(is_of_kind == NULL ? row->error == NULL : row->error != NULL && is_of_kind(row->error)))
 			found = lappend(found, row);
@@ -339,13 +327,12 @@ write_swapping_unique_values(const LocalTableWriter *writer, const List *rows, H
 {
 	HtableMirrorRow *copies = palloc(sizeof(HtableMirrorRow) * list_length(rows));
 	WriteAttempt attempt = {writer,.method = method};
-	ListCell   *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(HtableMirrorRow, row, rows)
 	{
-		copies[foreach_current_index(lc)] = *(HtableMirrorRow *) lfirst(lc);
-		if (((HtableMirrorRow *) lfirst(lc))->exists)
-			attempt.rows = lappend(attempt.rows, &copies[foreach_current_index(lc)]);
+		copies[foreach_current_index(row)] = *row;
+		if (row->exists)
+			attempt.rows = lappend(attempt.rows, &copies[foreach_current_index(row)]);
 	}
 	for (int tries = 0; tries < MAX_UNIQUE_SWAP_ATTEMPTS && list_length(attempt.rows) > 1; tries++)
 	{
@@ -371,8 +358,8 @@ write_swapping_unique_values(const LocalTableWriter *writer, const List *rows, H
 				htable_rows_swapping_unique_values(writer->mrel, written) : written;
 			continue;
 		}
-		foreach(lc, written)
-			((HtableMirrorRow *) list_nth(rows, (int) ((HtableMirrorRow *) lfirst(lc) - copies)))->error = NULL;
+		foreach_ptr(HtableMirrorRow, row, written)
+			((HtableMirrorRow *) list_nth(rows, (int) (row - copies)))->error = NULL;
 		return attempt.changed;
 	}
 	return 0;
@@ -393,10 +380,9 @@ write_all_or_none_with_swap(const LocalTableWriter *writer, List *rows)
 {
 	WriteAttempt attempt = {writer, rows};
 	ErrorData  *error;
-	ListCell   *lc;
 
-	foreach(lc, rows)
-		if (!((HtableMirrorRow *) lfirst(lc))->exists)
+	foreach_ptr(HtableMirrorRow, row, rows)
+		if (!row->exists)
 			return 0;
 	error = htable_try_catching_row_error(write_rows_in_temp_context, &attempt);
 	for (int method = 0; method < HTABLE_SWAP_METHOD_COUNT && error != NULL && htable_error_is_duplicate(error);

@@ -96,11 +96,9 @@ htable_require_extension_table(const char *name, int ncolumns, LOCKMODE mode)
 Relation
 htable_open_table_index(Relation table, int ncolumns, const AttrNumber *columns)
 {
-	ListCell   *lc;
-
-	foreach(lc, RelationGetIndexList(table))
+	foreach_oid(oid, RelationGetIndexList(table))
 	{
-		Relation	index = index_open(lfirst_oid(lc), AccessShareLock);
+		Relation	index = index_open(oid, AccessShareLock);
 
 		if (index->rd_index->indisvalid && index->rd_index->indnatts == ncolumns &&
 			heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) &&
@@ -136,11 +134,9 @@ insert_index_entry(Relation table, Relation index, const Datum *row, const bool 
 static void
 insert_index_entries(Relation table, const Datum *row, const bool *nulls, ItemPointer tid)
 {
-	ListCell   *lc;
-
-	foreach(lc, RelationGetIndexList(table))
+	foreach_oid(oid, RelationGetIndexList(table))
 	{
-		Relation	index = index_open(lfirst_oid(lc), RowExclusiveLock);
+		Relation	index = index_open(oid, RowExclusiveLock);
 
 		/* The index htable_load_before_select stays empty.  The role may be unable to evaluate its predicate. */
 		if (index->rd_index->indisready && heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))

@@ -46,12 +46,10 @@ htable_plan_node_and_ancestors(const PlanState *node)
 SubPlan *
 htable_subplan_of_child(const PlanState *parent, const PlanState *child)
 {
-	ListCell   *lc;
-
-	foreach(lc, list_concat_copy(parent->initPlan, parent->subPlan))
+	foreach_node(SubPlanState, state, list_concat_copy(parent->initPlan, parent->subPlan))
 	{
-		if (lfirst_node(SubPlanState, lc)->planstate == child)
-			return lfirst_node(SubPlanState, lc)->subplan;
+		if (state->planstate == child)
+			return state->subplan;
 	}
 	return NULL;
 }

@@ -167,11 +167,8 @@ role_that_set_value(const HtableRoleValue *current)
 static bool
 role_may_run_query_without_views(Oid role, EState *estate)
 {
-	ListCell   *lc;
-
-	foreach(lc, estate->es_range_table)
+	foreach_ptr(RangeTblEntry, rte, estate->es_range_table)
 	{
-		RangeTblEntry *rte = lfirst(lc);
 		AclMode		required = compat_required_privileges(estate, rte);
 
 		if (required != 0 &&

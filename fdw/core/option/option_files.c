@@ -240,17 +240,16 @@ htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOpti
 {
 	HtableColumnOptions *options = palloc0(sizeof(HtableColumnOptions));
 	List	   *given = GetForeignColumnOptions(RelationGetRelid(rel), attnum);
-	ListCell   *lc;
 
-	foreach(lc, given)
+	foreach_node(DefElem, def, given)
 	{
-		const char *name = lfirst_node(DefElem, lc)->defname;
+		const char *name = def->defname;
 		bool		is_csv_option = strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0;
 
 		if (is_csv_option ? table->format != HTABLE_FORMAT_CSV :
 			strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0 && strcmp(name, "prefer") != 0 &&
 			strcmp(name, "inferred") != 0 &&
-			(strcmp(name, "format") != 0 || pg_strncasecmp(defGetString(lfirst(lc)), "epoch_", strlen("epoch_")) != 0))
+			(strcmp(name, "format") != 0 || pg_strncasecmp(defGetString(def), "epoch_", strlen("epoch_")) != 0))
 			ereport(ERROR,
 					(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
 					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the option \"%s\"",
@@ -270,11 +269,9 @@ HtableFileImportOptions *
 htable_file_import_options(List *given)
 {
 	HtableFileImportOptions *options = palloc0(sizeof(HtableFileImportOptions));
-	ListCell   *lc;
 
-	foreach(lc, given)
+	foreach_node(DefElem, def, given)
 	{
-		DefElem    *def = lfirst_node(DefElem, lc);
 		bool		is_table_option = htable_option_find(HTABLE_FILE_CONTEXT, def->defname) != NULL;
 
 		htable_option_validate(is_table_option ? HTABLE_FILE_CONTEXT : HTABLE_FILE_IMPORT_CONTEXT, def);

@@ -213,10 +213,10 @@ htable_built_indexes(const List *definitions)
 {
 	List	   *built = NIL;
 
-	for (int i = 0; i < list_length(definitions); i++)
+	foreach_ptr(HtableIndexDefinition, definition, definitions)
 	{
-		if (((HtableIndexDefinition *) list_nth(definitions, i))->unbuilt == NULL)
-			built = lappend(built, list_nth(definitions, i));
+		if (definition->unbuilt == NULL)
+			built = lappend(built, definition);
 	}
 	return built;
 }
@@ -224,12 +224,10 @@ htable_built_indexes(const List *definitions)
 HtableIndexDefinition *
 htable_index_definition_named(const List *definitions, const char *name)
 {
-	ListCell   *lc;
-
-	foreach(lc, definitions)
+	foreach_ptr(HtableIndexDefinition, definition, definitions)
 	{
-		if (strcmp(((HtableIndexDefinition *) lfirst(lc))->name, name) == 0)
-			return lfirst(lc);
+		if (strcmp(definition->name, name) == 0)
+			return definition;
 	}
 	return NULL;
 }

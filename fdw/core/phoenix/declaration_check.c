@@ -12,8 +12,6 @@
 static const char *
 why_not_writable(const HtablePhoenixTable *table, const HtableMapping *mapping)
 {
-	ListCell   *lc;
-
 	if (table->broken != NULL)
 		return psprintf("Its description in Phoenix's catalog is broken: %s.", table->broken);
 	if (table->transforming)
@@ -21,10 +19,8 @@ why_not_writable(const HtablePhoenixTable *table, const HtableMapping *mapping)
 	/* Phoenix's clients send the condition with each write (IndexRegionObserver.updateMutationsForConditionalTTL). */
 	if (table->ttl != NULL && htable_phoenix_ttl(table) == HTABLE_PHOENIX_TTL_OTHER)
 		return "Its TTL is a condition, and a write could revive the cells of an expired row.";
-	foreach(lc, table->columns)
+	foreach_ptr(const HtablePhoenixColumn, column, table->columns)
 	{
-		const HtablePhoenixColumn *column = lfirst(lc);
-
 		if (column->row_timestamp && mapping->timestamp == NULL)
 			return psprintf("Apache Phoenix gives the cells of a row the time in column \"%s\".", column->name);
 	}
@@ -42,10 +38,9 @@ find_declaration_mismatch(HtableConnection *connection, HtablePhoenixCacheEntry 
 	uint64		hash = htable_phoenix_hash_declaration(mapping) + writes;
 	const char *difference;
 	MemoryContext caller;
-	ListCell   *lc;
 
-	foreach(lc, entry->fitting)
-		if (*(uint64 *) lfirst(lc) == hash)
+	foreach_ptr(uint64, uint, entry->fitting)
+		if (*uint == hash)
 			return NULL;
 	difference = htable_phoenix_describe_mismatch(htable_catalogue_attach(connection, entry->in_namespace, 0, NULL),
 												  entry->definition, mapping, writes);

@@ -212,12 +212,10 @@ add_family_to_definition(HtablePhoenixDefinition *definition, const char *name)
 static void
 add_table_or_view_to_definition(CatalogReadResult *reading, const HtablePhoenixTable *table)
 {
-	ListCell   *lc;
-
 	reading->digest = hash_combine64(reading->digest, table->digest);
 	add_family_to_definition(reading->definition, table->marker_family);
-	foreach(lc, table->columns)
-		add_family_to_definition(reading->definition, ((HtablePhoenixColumn *) lfirst(lc))->family);
+	foreach_ptr(HtablePhoenixColumn, column, table->columns)
+		add_family_to_definition(reading->definition, column->family);
 	read_indexes_from_catalog(reading, table);
 }
 

@@ -141,11 +141,9 @@ describe_escaping_mismatch(const HtableColumn *declared_column, const HtablePhoe
 static const HtablePhoenixColumn *
 find_primary_key_column(const HtablePhoenixTable *table, int part)
 {
-	ListCell   *lc;
-
-	foreach(lc, table->columns)
-		if (((HtablePhoenixColumn *) lfirst(lc))->family == NULL && part-- == 0)
-			return lfirst(lc);
+	foreach_ptr(HtablePhoenixColumn, column, table->columns)
+		if (column->family == NULL && part-- == 0)
+			return column;
 	return NULL;
 }
 
@@ -153,14 +151,11 @@ static const HtablePhoenixColumn *
 find_phoenix_column_by_cell(const HtablePhoenixTable *table, const HtableColumn *declared_column)
 {
 	bool		is_packed = table->storage == HTABLE_PHOENIX_ONE_CELL;
-	ListCell   *lc;
 
 	if (is_packed != (declared_column->element > 0))
 		return NULL;
-	foreach(lc, table->columns)
+	foreach_ptr(const HtablePhoenixColumn, phoenix_column, table->columns)
 	{
-		const HtablePhoenixColumn *phoenix_column = lfirst(lc);
-
 		if (phoenix_column->family != NULL &&
 			(is_packed ? htable_phoenix_element(table, phoenix_column) == declared_column->element :
 			 rc_bytes_equal(phoenix_column->qualifier, declared_column->qualifier)) &&
@@ -173,11 +168,9 @@ find_phoenix_column_by_cell(const HtablePhoenixTable *table, const HtableColumn 
 static const HtablePhoenixColumn *
 find_phoenix_column_by_name(const HtablePhoenixTable *table, const char *name)
 {
-	ListCell   *lc;
-
-	foreach(lc, table->columns)
-		if (pg_strcasecmp(((HtablePhoenixColumn *) lfirst(lc))->name, name) == 0)
-			return lfirst(lc);
+	foreach_ptr(HtablePhoenixColumn, column, table->columns)
+		if (pg_strcasecmp(column->name, name) == 0)
+			return column;
 	return NULL;
 }
 
@@ -441,15 +434,14 @@ htable_phoenix_describe_mismatch(HtableCatalogue *catalogue, const HtablePhoenix
 {
 	DeclarationComparison	comparison = {catalogue, definition, mapping, writes, declaration_looks_imported(mapping)};
 	const char *difference;
-	ListCell   *lc;
 
 	/* A Phoenix view mapped onto another program's HBase table does not bind a declaration in another encoding. */
 	if (definition->table->mapped && mapping->options->encoding != HTABLE_ENCODING_PHOENIX)
 		return NULL;
 	comparison.tables = list_make1((void *) definition->table);
-	foreach(lc, definition->views)
-		if (((HtablePhoenixTable *) lfirst(lc))->broken == NULL)
-			comparison.tables = lappend(comparison.tables, lfirst(lc));
+	foreach_ptr(HtablePhoenixTable, table, definition->views)
+		if (table->broken == NULL)
+			comparison.tables = lappend(comparison.tables, table);
 	difference = mismatch_with_table_and_views(&comparison, describe_row_key_mismatch);
 	for (int i = 0; i < mapping->natts && difference == NULL; i++)
 		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_CELL)

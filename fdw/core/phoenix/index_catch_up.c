@@ -93,15 +93,12 @@ definition_is_still_current(const HtableIndexWrites *writes, rc_error *failure)
 	const HtablePhoenixCacheEntry *entry = htable_cache_find(writes->connection, HTABLE_CACHE_PHOENIX,
 															 writes->table_name);
 	HtableCatalogue *catalogue;
-	ListCell   *lc;
 
 	if (entry == NULL || writes->definition == NULL)
 		return false;
 	catalogue = htable_catalogue_attach(writes->connection, entry->in_namespace, 0, failure);
-	foreach(lc, writes->definition->indexes)
+	foreach_ptr(const HtablePhoenixIndex, index, writes->definition->indexes)
 	{
-		const HtablePhoenixIndex *index = lfirst(lc);
-
 		if (!index->is_maintained && !catalog_entry_is_unchanged(catalogue, index->table))
 			return false;
 	}
@@ -111,12 +108,8 @@ definition_is_still_current(const HtableIndexWrites *writes, rc_error *failure)
 static bool
 definition_maintains_index(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *wanted)
 {
-	ListCell   *lc;
-
-	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	foreach_ptr(const HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
 	{
-		const HtablePhoenixIndex *index = lfirst(lc);
-
 		if (index->is_maintained && index->fingerprint == wanted->fingerprint)
 			return true;
 	}
@@ -149,12 +142,11 @@ make_index_rebuild_scan(const char *table_name, const HtablePhoenixDefinition *d
 	List	   *of_index = list_concat_copy(index->key, index->covered);
 	rc_column  *columns = palloc0(sizeof(rc_column) * (list_length(of_index) + 1));
 	size_t		n = 1;
-	ListCell   *lc;
 
 	columns[0] = htable_phoenix_marker_cell(definition->table);
-	foreach(lc, of_index)
+	foreach_ptr(HtablePhoenixIndexColumn, item, of_index)
 	{
-		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;
+		const HtablePhoenixColumn *column = item->of_table;
 
 		if (column->family != NULL)
 			columns[n++] = (rc_column) {htable_mapping_name(column->family), column->qualifier};
@@ -225,11 +217,10 @@ rebuild_index_for_written_rows(const HtableIndexWrites *writes, const HtablePhoe
 {
 	rc_read		read = make_index_rebuild_scan(writes->table_name, definition, index);
 	rc_error	err;
-	ListCell   *lc;
 
-	foreach(lc, writes->unconfirmed)
+	foreach_ptr(rc_range, range, writes->unconfirmed)
 	{
-		if (!rebuild_index_for_key_range(writes, read, *(rc_range *) lfirst(lc), &err))
+		if (!rebuild_index_for_key_range(writes, read, *range, &err))
 		{
 			warn_of_stale_index(writes, index, htable_host_text(err.message));
 			return;
@@ -243,7 +234,6 @@ htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 	MemoryContext caller = MemoryContextSwitchTo(writes->notes);
 	const HtablePhoenixDefinition *definition = writes->definition;
 	rc_error	failure = {.status = RC_OK};
-	ListCell   *lc;
 
 	if (!definition_is_still_current(writes, &failure))
 	{
@@ -254,10 +244,8 @@ htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 		else
 			definition = htable_phoenix_definition(writes->connection, writes->table_name, NULL);
 	}
-	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	foreach_ptr(const HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
 	{
-		const HtablePhoenixIndex *index = lfirst(lc);
-
 		if (!writes_may_have_missed_index(writes->used, index))
 			continue;
 		if (index->write_obstacle != NULL)

@@ -29,11 +29,8 @@ index_state_is_one_of(const HtablePhoenixTable *index_table, const char *states)
 static const HtablePhoenixColumn *
 find_indexed_table_column(const HtablePhoenixTable *table, const char *name)
 {
-	ListCell   *lc;
-
-	foreach(lc, table->columns)
+	foreach_ptr(const HtablePhoenixColumn, column, table->columns)
 	{
-		const HtablePhoenixColumn *column = lfirst(lc);
 		const char *family = column->family != NULL ? column->family : "";
 		size_t		len = strlen(family);
 
@@ -101,14 +98,11 @@ static const char *
 why_index_columns_are_unsupported(const HtablePhoenixIndex *index, const HtablePhoenixTable *parent)
 {
 	int			missing_parts = 0;
-	ListCell   *lc;
 
-	foreach(lc, parent->columns)
-		missing_parts += ((HtablePhoenixColumn *) lfirst(lc))->family == NULL;
-	foreach(lc, index->key)
+	foreach_ptr(HtablePhoenixColumn, item, parent->columns)
+		missing_parts += item->family == NULL;
+	foreach_ptr(const HtablePhoenixIndexColumn, column, index->key)
 	{
-		const HtablePhoenixIndexColumn *column = lfirst(lc);
-
 		if (column->of_table == NULL)
 			return "It is an index on an expression.";
 		if (!has_known_scalar_type(column->own) || !has_known_scalar_type(column->of_table))
@@ -117,10 +111,8 @@ why_index_columns_are_unsupported(const HtablePhoenixIndex *index, const HtableP
 			return psprintf("Column \"%s\" of its key has a default.", column->of_table->name);
 		missing_parts -= column->of_table->family == NULL;
 	}
-	foreach(lc, index->covered)
+	foreach_ptr(const HtablePhoenixIndexColumn, column, index->covered)
 	{
-		const HtablePhoenixIndexColumn *column = lfirst(lc);
-
 		if (column->of_table == NULL || column->of_table->family == NULL || column->own->broken != NULL)
 			return psprintf("It covers the unknown column \"%s\".", column->own->name);
 	}

@@ -52,14 +52,9 @@ static rc_phoenix_column *
 make_rc_phoenix_columns(const List *index_columns)
 {
 	rc_phoenix_column *columns = palloc(sizeof(rc_phoenix_column) * list_length(index_columns));
-	const ListCell *lc;
 
-	foreach(lc, index_columns)
-	{
-		const HtablePhoenixIndexColumn *column = lfirst(lc);
-
-		columns[foreach_current_index(lc)] = make_rc_phoenix_column(column->of_table, column->own);
-	}
+	foreach_ptr(const HtablePhoenixIndexColumn, column, index_columns)
+		columns[foreach_current_index(column)] = make_rc_phoenix_column(column->of_table, column->own);
 	return columns;
 }
 
@@ -69,12 +64,9 @@ make_data_table_layout(const HtablePhoenixTable *table)
 	rc_phoenix_column *key = palloc(sizeof(rc_phoenix_column) * list_length(table->columns));
 	List	   *families = NIL;
 	size_t		nkey = 0;
-	ListCell   *lc;
 
-	foreach(lc, table->columns)
+	foreach_ptr(const HtablePhoenixColumn, column, table->columns)
 	{
-		const HtablePhoenixColumn *column = lfirst(lc);
-
 		if (column->family == NULL)
 			key[nkey++] = make_rc_phoenix_column(column, column);
 		else
@@ -140,12 +132,9 @@ list_indexes_to_maintain(HtableConnection *connection, const HtablePhoenixDefini
 						 const char *table_name, const char *obstacle)
 {
 	List	   *maintained = NIL;
-	ListCell   *lc;
 
-	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	foreach_ptr(HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
 	{
-		HtablePhoenixIndex *index = lfirst(lc);
-
 		if (!index->is_maintained)
 			continue;
 		if (obstacle != NULL || index->write_obstacle != NULL)
@@ -263,12 +252,11 @@ htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, con
 							  const rc_row *stored)
 {
 	bool		needs_row = false;
-	ListCell   *lc;
 
-	foreach(lc, writes->index != NULL ? writes->definition->indexes : NIL)
+	foreach_ptr(HtablePhoenixIndex, index, writes->index != NULL ? writes->definition->indexes : NIL)
 	{
-		if (((HtablePhoenixIndex *) lfirst(lc))->is_maintained)
-			needs_row |= check_index_entry_of_row(lfirst(lc), key, change, stored);
+		if (index->is_maintained)
+			needs_row |= check_index_entry_of_row(index, key, change, stored);
 	}
 	return needs_row;
 }

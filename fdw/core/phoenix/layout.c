@@ -32,13 +32,10 @@ has_fixed_width(const HtablePhoenixColumn *column)
 bool
 htable_phoenix_has_old_key(const HtablePhoenixTable *table)
 {
-	ListCell   *lc;
-
 	if (table->separates_by_order)
 		return false;
-	foreach(lc, table->columns)
+	foreach_ptr(const HtablePhoenixColumn, column, table->columns)
 	{
-		const HtablePhoenixColumn *column = lfirst(lc);
 		bool		is_array;
 		const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
 
@@ -53,12 +50,9 @@ static const HtablePhoenixColumn *
 last_key_column(const HtablePhoenixTable *table)
 {
 	const HtablePhoenixColumn *last = NULL;
-	ListCell   *lc;
 
-	foreach(lc, table->columns)
+	foreach_ptr(const HtablePhoenixColumn, column, table->columns)
 	{
-		const HtablePhoenixColumn *column = lfirst(lc);
-
 		if (column->family == NULL)
 			last = column;
 	}
@@ -70,12 +64,8 @@ last_key_column(const HtablePhoenixTable *table)
 static bool
 key_continues_after(const HtablePhoenixTable *view, const HtablePhoenixColumn *key_column)
 {
-	ListCell   *lc;
-
-	foreach(lc, view->columns)
+	foreach_ptr(const HtablePhoenixColumn, column, view->columns)
 	{
-		const HtablePhoenixColumn *column = lfirst(lc);
-
 		if (column->family == NULL && column->key_part == key_column->key_part)
 			return strcmp(column->name, key_column->name) == 0 && column != last_key_column(view);
 	}
@@ -86,14 +76,10 @@ key_continues_after(const HtablePhoenixTable *view, const HtablePhoenixColumn *k
 static const List *
 extending_views(HtableCatalogue *catalogue, HtablePhoenixTable *base)
 {
-	ListCell   *lc;
-
 	if (base->knows_extending_views)
 		return base->extending_views;
-	foreach(lc, htable_catalogue_views(catalogue, base))
+	foreach_ptr(HtablePhoenixTable, view, htable_catalogue_views(catalogue, base))
 	{
-		HtablePhoenixTable *view = lfirst(lc);
-
 		if (view->broken == NULL && key_continues_after(view, last_key_column(base)))
 			base->extending_views = lappend(base->extending_views, view);
 	}

@@ -95,19 +95,16 @@ static bool
 has_policy_with_subselect(const EState *estate)
 {
 	bool		found = false;
-	ListCell   *entry;
 
-	foreach(entry, estate->es_range_table)
+	foreach_ptr(const RangeTblEntry, rte, estate->es_range_table)
 	{
-		const RangeTblEntry *rte = lfirst(entry);
 		Relation	rel;
-		ListCell   *policy;
 
 		if (rte->rtekind != RTE_RELATION || check_enable_rls(rte->relid, InvalidOid, true) != RLS_ENABLED)
 			continue;
 		rel = relation_open(rte->relid, AccessShareLock);
-		foreach(policy, rel->rd_rsdesc != NULL ? rel->rd_rsdesc->policies : NIL)
-			found = found || ((RowSecurityPolicy *) lfirst(policy))->hassublinks;
+		foreach_ptr(RowSecurityPolicy, item, rel->rd_rsdesc != NULL ? rel->rd_rsdesc->policies : NIL)
+			found = found || item->hassublinks;
 		relation_close(rel, AccessShareLock);
 	}
 	return found;

@@ -65,18 +65,16 @@ evaluate_key_part(void *arg)
 HtableRangeSet *
 htable_computation_run(HtableComputation *computation, HtableRangeSet *const *sets)
 {
-	ListCell   *lc;
-
-	foreach(lc, computation->sources)
+	foreach_int(number, computation->sources)
 	{
-		const HtableKeyPart *source = &computation->mapping->keys[lfirst_int(lc)];
+		const HtableKeyPart *source = &computation->mapping->keys[number];
 		HtableCodec *codec = source->column->codec;
-		ParamExternData *param = &computation->econtext->ecxt_param_list_info->params[lfirst_int(lc)];
-		HtableBytes rest = htable_bytes_join(sets[lfirst_int(lc)]->ranges[0].lower, htable_pushdown_behind(source));
+		ParamExternData *param = &computation->econtext->ecxt_param_list_info->params[number];
+		HtableBytes rest = htable_bytes_join(sets[number]->ranges[0].lower, htable_pushdown_behind(source));
 		HtableBytes bytes;
 		HtableBadValue bad;
 
-		Assert(sets[lfirst_int(lc)]->nranges == 1);
+		Assert(sets[number]->nranges == 1);
 		if (!htable_keypart_take(source, &rest, &bytes, &bad))
 			return htable_ranges_none();
 		*param = (ParamExternData) {

@@ -488,12 +488,11 @@ Bitmapset *
 htable_monotonic_places(const List *planned)
 {
 	Bitmapset  *places = NULL;
-	const ListCell *step;
 	const ListCell *lc;
 
-	foreach(step, planned)
+	foreach_ptr(List, item, planned)
 	{
-		for_each_from(lc, (List *) lfirst(step), HTABLE_STEP_ARGUMENTS)
+		for_each_from(lc, item, HTABLE_STEP_ARGUMENTS)
 		{
 			if (lfirst_int(lc) >= 0)
 				places = bms_add_member(places, lfirst_int(lc));

@@ -83,12 +83,9 @@ List *
 htable_foreign_tables_naming(Oid serverid, const char *table_name)
 {
 	List	   *found = NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_foreign_tables_of_wrapper(serverid))
+	foreach_ptr(const HtableNamingTable, table, htable_foreign_tables_of_wrapper(serverid))
 	{
-		const HtableNamingTable *table = lfirst(lc);
-
 		if (strcmp(table->table_name, table_name) == 0)
 			found = lappend_oid(found, table->relid);
 	}
@@ -130,15 +127,14 @@ htable_time_travel_is_declared(Oid serverid, const char *table_name)
 {
 	ForeignServer *server = GetForeignServerExtended(serverid, FSV_MISSING_OK);
 	bool		declared = server != NULL && htable_option_given(server->options, "past_reads") != NULL;
-	ListCell   *lc;
 
-	foreach(lc, server != NULL ? htable_foreign_tables_naming(serverid, table_name) : NIL)
+	foreach_oid(oid, server != NULL ? htable_foreign_tables_naming(serverid, table_name) : NIL)
 	{
-		HeapTuple	tuple = SearchSysCache1(FOREIGNTABLEREL, ObjectIdGetDatum(lfirst_oid(lc)));
+		HeapTuple	tuple = SearchSysCache1(FOREIGNTABLEREL, ObjectIdGetDatum(oid));
 
 		if (tuple == NULL)
 			continue;
-		declared = declared || htable_foreign_table_shows(lfirst_oid(lc), ":as_of") ||
+		declared = declared || htable_foreign_table_shows(oid, ":as_of") ||
 			value_of(options_of_table(tuple), "as_of") != NULL ||
 			value_of(options_of_table(tuple), "past_reads") != NULL;
 		ReleaseSysCache(tuple);
@@ -275,12 +271,9 @@ List *
 htable_other_exclusive_tables(Oid relid, const char *table_name)
 {
 	List	   *others = NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_exclusive_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_exclusive_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (table->relid != relid && strcmp(table->table_name, table_name) == 0)
 			others = list_append_unique_oid(others, table->relid);
 	}
@@ -304,12 +297,8 @@ htable_formerly_marked_tables(void)
 bool
 htable_rollback_would_restore_indexes(Oid serverid, const char *table_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, restorable_tables())
+	foreach_ptr(const HtableIndexedTable, table, restorable_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (strcmp(table->table_name, table_name) == 0 &&
 			!SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(table->relid)) &&
 			htable_compare_servers(serverid, table->serverid) != HTABLE_OTHER_CLUSTER)

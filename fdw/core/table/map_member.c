@@ -16,11 +16,8 @@
 void
 htable_map_use(HtableMapping *mapping, List *uses)
 {
-	ListCell   *lc;
-
-	foreach(lc, uses)
+	foreach_ptr(List, use, uses)
 	{
-		List	   *use = lfirst(lc);
 		HtableColumn *column = htable_mapping_column(mapping, intVal(linitial(use)));
 
 		column->nkeys = 0;

@@ -49,11 +49,9 @@ check_positions(const HtableMapping *mapping, const List *columns)
 	int			element = 0;
 	int			begin = 0;
 	int			end = 1;
-	ListCell   *lc;
 
-	foreach(lc, columns)
+	foreach_ptr(const HtableColumn, column, columns)
 	{
-		const HtableColumn *column = lfirst(lc);
 		int			width = column->codec->encoding == HTABLE_ENCODING_POSTGRES ?
 			htable_width_at_position(column->typid) : 0;
 		int			expected = column->element == element ? begin : end;
@@ -122,11 +120,8 @@ shows_cell(const HtableMapping *mapping, const rc_column *cell)
 static void
 add_dropped_cells(HtableMapping *mapping)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_option_entries(mapping->options->former_columns))
+	foreach_ptr(const char, entry, htable_option_entries(mapping->options->former_columns))
 	{
-		const char *entry = lfirst(lc);
 		const char *colon = strchr(entry, ':');
 		rc_column  *cell;
 
@@ -179,10 +174,8 @@ htable_complete_packed_cells(HtableMapping *mapping)
 		if (column == NULL || column->element == 0)
 			continue;
 		column->packed_with = column->attnum;
-		foreach(lc, firsts)
+		foreach_ptr(const HtableColumn, first, firsts)
 		{
-			const HtableColumn *first = lfirst(lc);
-
 			if (rc_bytes_equal(first->qualifier, column->qualifier) && rc_bytes_equal(first->family, column->family))
 				column->packed_with = first->attnum;
 		}

@@ -50,13 +50,12 @@ void
 htable_check_truncate_on_parent(Oid relid)
 {
 	Oid			parent = guarding_parent(relid, GetUserId());
-	ListCell   *lc;
 
 	if (!OidIsValid(parent))
 		return;
-	foreach(lc, get_partition_ancestors(relid))
+	foreach_oid(ancestor_oid, get_partition_ancestors(relid))
 	{
-		if (pg_class_aclcheck(lfirst_oid(lc), GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK)
+		if (pg_class_aclcheck(ancestor_oid, GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK)
 			return;
 	}
 	aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, get_rel_name(parent));
@@ -134,13 +133,11 @@ role_may_select_column(Oid relid, const char *name)
 static bool
 may_select_via_table_or_ancestor(Oid relid, const char *name)
 {
-	ListCell   *lc;
-
 	if (role_may_select_column(relid, name))
 		return true;
-	foreach(lc, htable_partition_ancestors(relid))
+	foreach_oid(ancestor_oid, htable_partition_ancestors(relid))
 	{
-		if (role_may_select_column(lfirst_oid(lc), name))
+		if (role_may_select_column(ancestor_oid, name))
 			return true;
 	}
 	return false;

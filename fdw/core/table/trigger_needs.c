@@ -50,10 +50,9 @@ columns_of_key_trigger(const Trigger *trigger)
 {
 	Node	   *condition = trigger->tgqual != NULL ? stringToNode(trigger->tgqual) : NULL;
 	Bitmapset  *columns = NULL;
-	ListCell   *lc;
 
-	foreach(lc, pull_var_clause(condition, 0))
-		columns = bms_add_member(columns, Max(lfirst_node(Var, lc)->varattno, 0));
+	foreach_node(Var, var, pull_var_clause(condition, 0))
+		columns = bms_add_member(columns, Max(var->varattno, 0));
 	return columns;
 }
 

@@ -61,14 +61,13 @@ static void
 refuse_snapshot_of_original(HtableConnection *connection, const char *name)
 {
 	Oid			serverid = htable_session_server(connection);
-	ListCell   *lc;
 
 	if (htable_own_namespace(serverid) == NULL)
 		return;
-	foreach(lc, htable_master_snapshots(connection))
+	foreach_ptr(HtableSnapshot, snapshot, htable_master_snapshots(connection))
 	{
-		if (strcmp(((HtableSnapshot *) lfirst(lc))->name, name) == 0)
-			htable_refuse_change_of_original(serverid, ((HtableSnapshot *) lfirst(lc))->table, HTABLE_ORIGINAL_ALTER);
+		if (strcmp(snapshot->name, name) == 0)
+			htable_refuse_change_of_original(serverid, snapshot->table, HTABLE_ORIGINAL_ALTER);
 	}
 }
 

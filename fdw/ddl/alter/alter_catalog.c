@@ -94,12 +94,11 @@ List *
 htable_hbase_tables_among_inheritors(Oid relid)
 {
 	List	   *found = NIL;
-	ListCell   *lc;
 
-	foreach(lc, find_all_inheritors(relid, NoLock, NULL))
+	foreach_oid(inheritor_oid, find_all_inheritors(relid, NoLock, NULL))
 	{
-		if (htable_is_hbase_foreign_table(lfirst_oid(lc)))
-			found = lappend_oid(found, lfirst_oid(lc));
+		if (htable_is_hbase_foreign_table(inheritor_oid))
+			found = lappend_oid(found, inheritor_oid);
 	}
 	return found;
 }
@@ -107,12 +106,8 @@ htable_hbase_tables_among_inheritors(Oid relid)
 bool
 htable_statement_sets_any_option(const AlterTableStmt *stmt)
 {
-	ListCell   *lc;
-
-	foreach(lc, stmt->cmds)
+	foreach_ptr(const AlterTableCmd, command, stmt->cmds)
 	{
-		const AlterTableCmd *command = lfirst(lc);
-
 		if (command->subtype == AT_GenericOptions || command->subtype == AT_AlterColumnGenericOptions ||
 			(compat_is_add_column_command(command) && castNode(ColumnDef, command->def)->fdwoptions != NIL))
 			return true;
@@ -123,16 +118,11 @@ htable_statement_sets_any_option(const AlterTableStmt *stmt)
 bool
 htable_statement_sets_named_option(const AlterTableStmt *stmt, const char *names)
 {
-	ListCell   *lc;
-	ListCell   *option;
-
-	foreach(lc, stmt->cmds)
+	foreach_ptr(const AlterTableCmd, command, stmt->cmds)
 	{
-		const AlterTableCmd *command = lfirst(lc);
-
-		foreach(option, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
+		foreach_node(DefElem, def, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
 		{
-			if (htable_option_key_place(names, lfirst_node(DefElem, option)->defname) >= 0)
+			if (htable_option_key_place(names, def->defname) >= 0)
 				return true;
 		}
 	}
@@ -271,12 +261,9 @@ static ArrayBuildState *
 replace_option(List *options, const char *name, const char *value)
 {
 	ArrayBuildState *array = NULL;
-	ListCell   *lc;
 
-	foreach(lc, options)
+	foreach_node(DefElem, option, options)
 	{
-		DefElem    *option = lfirst_node(DefElem, lc);
-
 		if (strcmp(option->defname, name) != 0)
 			array = append_option(array, option->defname, defGetString(option));
 	}

@@ -312,11 +312,9 @@ void
 htable_migrate_record_dropped_columns(HtableMigration *migration)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
-	ListCell   *lc;
 
-	foreach(lc, migration->dropped)
+	foreach_ptr(const HtableDroppedColumn, column, migration->dropped)
 	{
-		const HtableDroppedColumn *column = lfirst(lc);
 		const char *cell_spec = cell_spec_of_column(relid, column->name, column->options);
 
 		if (!migration->redeclares && !column->is_virtual)
@@ -336,12 +334,8 @@ htable_migrate_record_dropped_columns(HtableMigration *migration)
 static void
 choose_default_family(Oid relid, List *specs)
 {
-	ListCell   *lc;
-
-	foreach(lc, list_concat_copy(specs, split_table_option_into_list(relid, "extra_families")))
+	foreach_ptr(const char, spec, list_concat_copy(specs, split_table_option_into_list(relid, "extra_families")))
 	{
-		const char *spec = lfirst(lc);
-
 		if (spec[0] != ':' && htable_migrate_get_option(relid, 0, "family") == NULL)
 			htable_migrate_set_option(relid, 0, "family", pnstrdup(spec, strcspn(spec, ":")));
 	}
@@ -365,18 +359,16 @@ make_random_unused_qualifier(const char *name)
 static void
 check_cell_not_in_map_column(const HtableMigration *migration, const char *name, List *specs, CellSpec cell)
 {
-	ListCell   *lc;
-
-	foreach(lc, specs)
+	foreach_ptr(const char, item, specs)
 	{
-		CellSpec	spec = parse_cell_spec(lfirst(lc));
+		CellSpec	spec = parse_cell_spec(item);
 
 		if (spec.is_map && cell_spec_covers_cell(spec, cell))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("column \"%s\" of foreign table \"%s\" would share its cell with a map",
 							name, RelationGetRelationName(migration->rel)),
-					 errdetail("Another column shows all cells of \"%s\".", (const char *) lfirst(lc)),
+					 errdetail("Another column shows all cells of \"%s\".", item),
 					 errhint("Name a cell with OPTIONS (column 'family:qualifier'), "
 							 "or set the option \"family\" of the foreign table to another family.")));
 	}

@@ -152,20 +152,19 @@ static void
 verify_rows_in_partition_bound(List *tables, List *bound, Relation ancestor, Oid new_sibling)
 {
 	bool		is_default = OidIsValid(new_sibling);
-	ListCell   *lc;
 
 	if (bound == NIL)
 		return;
 	bound = list_make1(make_ands_explicit((List *) eval_const_expressions(NULL, (Node *) bound)));
-	foreach(lc, tables)
+	foreach_oid(table_oid, tables)
 	{
-		Relation	rel = table_open(lfirst_oid(lc), AccessShareLock);
+		Relation	rel = table_open(table_oid, AccessShareLock);
 		List	   *mapped = map_partition_varattnos(bound, 1, rel, ancestor);
 		HtableConstraint *constraint = htable_constraint_make(rel, linitial(mapped), NULL);
 
 		if (!PartConstraintImpliedByRelConstraint(rel, mapped) &&
-			!(is_default && is_known_to_lack_rows_of(lfirst_oid(lc), new_sibling)) &&
-			find_violated_constraint(rel, htable_mapping_make(lfirst_oid(lc)), list_make1(constraint)) != NULL)
+			!(is_default && is_known_to_lack_rows_of(table_oid, new_sibling)) &&
+			find_violated_constraint(rel, htable_mapping_make(table_oid), list_make1(constraint)) != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_CHECK_VIOLATION),
 					 is_default ?
@@ -193,17 +192,16 @@ Oid
 htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strategy))
 {
 	Oid			found = InvalidOid;
-	ListCell   *lc;
 
-	foreach(lc, htable_partition_ancestors(relid))
+	foreach_oid(ancestor_oid, htable_partition_ancestors(relid))
 	{
-		Relation	ancestor = table_open(lfirst_oid(lc), AccessShareLock);
+		Relation	ancestor = table_open(ancestor_oid, AccessShareLock);
 		PartitionKey key = RelationGetPartitionKey(ancestor);
 
 		for (int i = 0; i < key->partnatts; i++)
 		{
 			if (test(key->parttypid[i], key->strategy))
-				found = lfirst_oid(lc);
+				found = ancestor_oid;
 		}
 		table_close(ancestor, AccessShareLock);
 	}
@@ -262,10 +260,9 @@ htable_migrate_verify_partition(Oid parent, Oid attached)
 {
 	List	   *tables = htable_hbase_tables_among_inheritors(attached);
 	Relation	rel;
-	ListCell   *lc;
 
-	foreach(lc, tables)
-		check_bound_survives_restore(lfirst_oid(lc));
+	foreach_oid(table_oid, tables)
+		check_bound_survives_restore(table_oid);
 	if (htable_dump_is_being_restored())
 		return;
 	if (tables != NIL)

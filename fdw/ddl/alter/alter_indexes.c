@@ -165,12 +165,9 @@ void
 htable_rename_column_in_indexes(Oid relid, const char *old_name, const char *new_name)
 {
 	List	   *definitions = htable_load_index_definitions(relid);
-	ListCell   *lc;
 
-	foreach(lc, definitions)
+	foreach_ptr(HtableIndexDefinition, index, definitions)
 	{
-		HtableIndexDefinition *index = lfirst(lc);
-
 		rename_in_list(index->columns, index->unbuilt != NULL, old_name, new_name);
 		rename_in_list(index->leading, false, old_name, new_name);
 		rename_in_list(index->elements, true, old_name, new_name);
@@ -201,12 +198,11 @@ htable_drop_indexes_of_dropped_columns(const HtableMigration *migration)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	List	   *definitions = htable_load_index_definitions(relid);
-	ListCell   *dropped;
 	ListCell   *lc;
 
-	foreach(dropped, migration->dropped)
+	foreach_ptr(HtableDroppedColumn, column, migration->dropped)
 	{
-		const char *name = ((HtableDroppedColumn *) lfirst(dropped))->name;
+		const char *name = column->name;
 
 		foreach(lc, definitions)
 		{
@@ -240,11 +236,9 @@ static bool
 has_retyped_column(const HtableMigration *migration, const HtableMapping *table, const HtableIndexDefinition *index)
 {
 	bool		found = false;
-	ListCell   *lc;
 
-	foreach(lc, htable_indexed_columns(table, index))
+	foreach_ptr(const HtableColumn, column, htable_indexed_columns(table, index))
 	{
-		const HtableColumn *column = lfirst(lc);
 		const HtableColumnType *before = &migration->before[column->attnum - 1];
 
 		found |= !htable_column_is_only_reinterpreted(migration, column->attnum) &&
@@ -258,11 +252,8 @@ has_retyped_column(const HtableMigration *migration, const HtableMapping *table,
 static void
 refuse_unusable_indexes(const HtableMigration *migration, const HtableMapping *table)
 {
-	ListCell   *lc;
-
-	foreach(lc, table->own_indexes)
+	foreach_ptr(const HtableIndexDefinition, index, table->own_indexes)
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
 		const char *obstacle;
 
 		if (htable_make_own_index(table, index, &obstacle) == NULL &&
@@ -276,12 +267,8 @@ void
 htable_migrate_refuse_new_default_in_indexes(const HtableMigration *migration, const HtableMapping *table,
 											 const HtableColumn *column)
 {
-	ListCell   *lc;
-
-	foreach(lc, table->own_indexes)
+	foreach_ptr(const HtableIndexDefinition, index, table->own_indexes)
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
-
 		if (list_member_ptr(htable_indexed_columns(table, index), column) &&
 			htable_make_own_index(table, index, &(const char *) {NULL}) != NULL &&
 			htable_migration_any_row_lacks_cell(migration, column->attnum))
@@ -305,11 +292,8 @@ compile_index(void *index)
 void
 htable_refuse_rename_of_indexed_label(Oid relid, const char *column, const char *label)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_load_index_definitions(relid))
+	foreach_ptr(const HtableIndexDefinition, index, htable_load_index_definitions(relid))
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
 		ErrorData  *error = htable_list_has_name(index->inputs, column) ?
 			htable_attempt(compile_index, &(ComputedIndex) {relid, index}, true) : NULL;
 

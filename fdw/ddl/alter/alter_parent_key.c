@@ -42,11 +42,9 @@ htable_retypes_key(const AlterTableStmt *stmt, Oid parent)
 	const Bitmapset *primary_key = get_primary_key_attnos(parent, true, &(Oid) {InvalidOid});
 	bool		retypes = false;
 	bool		may_need_key = false;
-	ListCell   *lc;
 
-	foreach(lc, stmt->cmds)
+	foreach_ptr(const AlterTableCmd, command, stmt->cmds)
 	{
-		const AlterTableCmd *command = lfirst(lc);
 		bool		is_key = (command->subtype == AT_AlterColumnType || command->subtype == AT_DropNotNull) &&
 			(has_partition_key(parent, list_make1(makeString(command->name))) ||
 			 bms_is_member(get_attnum(parent, command->name) - FirstLowInvalidHeapAttributeNumber, primary_key));
@@ -103,14 +101,12 @@ htable_migrate_check_key_of_parent(AlterTableStmt *stmt)
 {
 	Oid			parent = htable_parent_altered_by(stmt);
 	Oid			constraint;
-	ListCell   *lc;
 
 	if (!OidIsValid(parent))
 		return;
 	(void) get_primary_key_attnos(parent, true, &constraint);
-	foreach(lc, stmt->cmds)
+	foreach_ptr(const AlterTableCmd, command, stmt->cmds)
 	{
-		const AlterTableCmd *command = lfirst(lc);
 		const Constraint *added = command->subtype == AT_AddConstraint ? castNode(Constraint, command->def) : NULL;
 
 		if (command->subtype == AT_DropConstraint && OidIsValid(constraint) &&

@@ -57,13 +57,12 @@ validate_if_complete(Oid index)
 void
 htable_validate_partitioned_indexes(void)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_query_oids(InvalidOid, "SELECT indexrelid FROM pg_partitioned_table "
-								  "JOIN pg_index ON indrelid = partrelid WHERE NOT indisvalid"))
+	foreach_oid(oid,
+				htable_query_oids(InvalidOid, "SELECT indexrelid FROM pg_partitioned_table "
+				"JOIN pg_index ON indrelid = partrelid WHERE NOT indisvalid"))
 	{
-		if (htable_holds_lock(IndexGetRelation(lfirst_oid(lc), true), ShareUpdateExclusiveLock))
-			validate_if_complete(lfirst_oid(lc));
+		if (htable_holds_lock(IndexGetRelation(oid, true), ShareUpdateExclusiveLock))
+			validate_if_complete(oid);
 	}
 }
 
@@ -80,12 +79,9 @@ static char *
 expressions_and_predicate(const HtableIndexDefinition *index)
 {
 	StringInfo	text = makeStringInfo();
-	ListCell   *lc;
 
-	foreach(lc, index->elements)
+	foreach_ptr(const char, sql, index->elements)
 	{
-		const char *sql = lfirst(lc);
-
 		if (htable_element_is_expression(sql))
 			appendStringInfo(text, "%s%.*s", text->len > 0 ? ", " : "", (int) strlen(sql) - 2, sql + 1);
 	}
@@ -100,12 +96,11 @@ htable_copy_of_unique_index(Oid partition, Oid index)
 	const char *rest = linitial(htable_query(index, "SELECT concat(pg_get_expr(indexprs, indrelid), ';', "
 											 "pg_get_expr(indpred, indrelid)) FROM (SELECT) AS one "
 											 "LEFT JOIN pg_index ON indexrelid = $1"));
-	ListCell   *lc;
 
 	AtEOXact_GUC(false, level);
-	foreach(lc, OidIsValid(htable_added_parent(partition)) ? NIL : htable_load_index_definitions(partition))
+	foreach_ptr(const HtableIndexDefinition, copy,
+				OidIsValid(htable_added_parent(partition)) ? NIL : htable_load_index_definitions(partition))
 	{
-		const HtableIndexDefinition *copy = lfirst(lc);
 		bool		is_same = copy->is_unique && list_length(copy->columns) == list_length(columns) &&
 			columns != NIL && strcmp(expressions_and_predicate(copy), rest) == 0;
 
@@ -120,19 +115,18 @@ htable_copy_of_unique_index(Oid partition, Oid index)
 void
 htable_refuse_drop_of_index_copy(Oid relid, const HtableIndexDefinition *index)
 {
-	ListCell   *lc;
-
-	foreach(lc, !index->is_unique ? NIL :
-			htable_query_oids(relid, "SELECT indexrelid FROM pg_partition_ancestors($1) "
-							  "JOIN pg_index ON indrelid = relid"))
+	foreach_oid(oid,
+				!index->is_unique ? NIL :
+				htable_query_oids(relid, "SELECT indexrelid FROM pg_partition_ancestors($1) "
+				"JOIN pg_index ON indrelid = relid"))
 	{
-		const char *name = htable_copy_of_unique_index(relid, lfirst_oid(lc));
+		const char *name = htable_copy_of_unique_index(relid, oid);
 
 		if (name != NULL && strcmp(name, index->name) == 0)
 			ereport(ERROR,
 					(errcode(index->is_constraint ? ERRCODE_INVALID_TABLE_DEFINITION :
 							 ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-					 errmsg("cannot drop index %s because index %s requires it", name, get_rel_name(lfirst_oid(lc))),
+					 errmsg("cannot drop index %s because index %s requires it", name, get_rel_name(oid)),
 					 errhint("You can drop that index or its constraint instead.")));
 	}
 }
@@ -153,15 +147,12 @@ void
 htable_check_partition_of_added_parent(Oid parent, Oid added)
 {
 	Oid			first = get_default_partition_oid(parent);
-	ListCell   *lc;
 
 	if (first == added || htable_added_parent(first) != parent ||
 		list_length(find_inheritance_children(parent, NoLock)) != 2)
 		return;
-	foreach(lc, htable_load_index_definitions(first))
+	foreach_ptr(const HtableIndexDefinition, index, htable_load_index_definitions(first))
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
-
 		if (index->is_unique)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -180,19 +171,18 @@ htable_check_partition_of_added_parent(Oid parent, Oid added)
 static void
 warn_of_lost_replica_identity(const char *condition)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_query_oids(InvalidOid, psprintf(
-		"SELECT DISTINCT c.oid FROM pg_publication p, pg_get_publication_tables(pubname::text) t "
-		"JOIN pg_class c ON c.oid = t.relid JOIN pg_index ON indrelid = c.oid, pg_partition_tree(c.oid) l "
-		"JOIN pg_foreign_table ON ftrelid = l.relid WHERE %s AND pubviaroot AND (pubupdate OR pubdelete) "
-		"AND NOT indisvalid AND (relreplident = 'd' AND indisprimary OR indisreplident) "
-		"AND (NOT EXISTS (SELECT FROM pg_options_to_table(ftoptions) WHERE option_name = 'added_parent') OR "
-		"EXISTS (SELECT FROM pg_partition_tree(c.oid) JOIN pg_class o ON o.oid = relid WHERE o.relkind = 'r')) "
-		"ORDER BY 1", condition)))
+	foreach_oid(oid,
+				htable_query_oids(InvalidOid, psprintf(
+				"SELECT DISTINCT c.oid FROM pg_publication p, pg_get_publication_tables(pubname::text) t "
+				"JOIN pg_class c ON c.oid = t.relid JOIN pg_index ON indrelid = c.oid, pg_partition_tree(c.oid) l "
+				"JOIN pg_foreign_table ON ftrelid = l.relid WHERE %s AND pubviaroot AND (pubupdate OR pubdelete) "
+				"AND NOT indisvalid AND (relreplident = 'd' AND indisprimary OR indisreplident) "
+				"AND (NOT EXISTS (SELECT FROM pg_options_to_table(ftoptions) WHERE option_name = 'added_parent') OR "
+				"EXISTS (SELECT FROM pg_partition_tree(c.oid) JOIN pg_class o ON o.oid = relid WHERE o.relkind = 'r')) "
+				"ORDER BY 1", condition)))
 		ereport(WARNING,
 				(errmsg("subscribers will stop at the first UPDATE or DELETE of table \"%s\"",
-						get_rel_name(lfirst_oid(lc))),
+						get_rel_name(oid)),
 				 errdetail("A table with a foreign partition cannot use its key as its replica identity."),
 				 errhint("Give the table REPLICA IDENTITY FULL, or turn off publish_via_partition_root.")));
 }
@@ -228,11 +218,8 @@ find_published_tables(const char *condition)
 static void
 report_unpublished_tables(const List *relids, bool refuses)
 {
-	ListCell   *lc;
-
-	foreach(lc, relids)
+	foreach_oid(relid, relids)
 	{
-		Oid			relid = lfirst_oid(lc);
 		bool		fails = refuses && !htable_allow_unpublished && htable_table_was_moved_to_hbase(relid);
 
 		if (htable_is_hbase_foreign_table(relid))

@@ -276,11 +276,9 @@ static void
 verify_rows_read_same_as_cast(OldAndNewTypeScan *comparison)
 {
 	HtableRowSearch search = {comparison->after, comparison->before, NIL, row_differs_after_type_change, comparison};
-	ListCell   *lc;
 
-	foreach(lc, comparison->changes)
+	foreach_ptr(const ColumnTypeChange, change, comparison->changes)
 	{
-		const ColumnTypeChange *change = lfirst(lc);
 		int			i = change->after->attnum - 1;
 
 		if (change->after->missing.data != NULL)
@@ -315,7 +313,6 @@ htable_migrate_unpack_resized_columns(HtableMigration *migration)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	List	   *resized = NIL;
-	ListCell   *lc;
 
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel) && !migration->redeclares; i++)
 	{
@@ -336,13 +333,13 @@ htable_migrate_unpack_resized_columns(HtableMigration *migration)
 		htable_migrate_set_option(relid, i + 1, "position", NULL);
 		resized = lappend_int(resized, i + 1);
 	}
-	foreach(lc, resized)
+	foreach_int(number, resized)
 	{
-		if (htable_migration_any_row_has_cell(migration, lfirst_int(lc)))
+		if (htable_migration_any_row_has_cell(migration, number))
 			continue;
-		htable_migrate_set_option(relid, lfirst_int(lc), "element", NULL);
-		htable_migrate_set_option(relid, lfirst_int(lc), "column", NULL);
-		htable_migrate_assign_cell(migration, lfirst_int(lc));
+		htable_migrate_set_option(relid, number, "element", NULL);
+		htable_migrate_set_option(relid, number, "column", NULL);
+		htable_migrate_assign_cell(migration, number);
 	}
 }
 
@@ -369,7 +366,6 @@ htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 {
 	OldAndNewTypeScan comparison = {.migration = migration};
 	EState	   *estate;
-	ListCell   *lc;
 
 	if (attnos == NIL)
 		return;
@@ -381,12 +377,12 @@ htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 		return;
 	estate = CreateExecutorState();
 	comparison.econtext = GetPerTupleExprContext(estate);
-	foreach(lc, attnos)
+	foreach_int(attno, attnos)
 	{
 		ColumnTypeChange *change = palloc(sizeof(ColumnTypeChange));
 
-		change->before = htable_mapping_column(comparison.before, lfirst_int(lc));
-		change->after = htable_mapping_column(comparison.after, lfirst_int(lc));
+		change->before = htable_mapping_column(comparison.before, attno);
+		change->after = htable_mapping_column(comparison.after, attno);
 
 		/* A virtual generated column has no bytes. */
 		if (change->after == NULL)
@@ -398,7 +394,7 @@ htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 			comparison.changes = lappend(comparison.changes, change);
 		}
 		check_key_stays_unique(&comparison, change);
-		if (bms_is_member(lfirst_int(lc), migration->resized_keys) && htable_migration_has_rows(migration))
+		if (bms_is_member(attno, migration->resized_keys) && htable_migration_has_rows(migration))
 			refuse_type_change(&comparison, change);
 	}
 	if (comparison.changes != NIL)

@@ -70,12 +70,8 @@ remove_or_refuse_using_clause(AlterTableStmt *stmt, AlterTableCmd *command)
 void
 htable_migrate_remove_using_clauses(AlterTableStmt *stmt)
 {
-	ListCell   *lc;
-
-	foreach(lc, stmt->cmds)
+	foreach_ptr(AlterTableCmd, command, stmt->cmds)
 	{
-		AlterTableCmd *command = lfirst(lc);
-
 		if (command->subtype == AT_AlterColumnType && castNode(ColumnDef, command->def)->raw_default != NULL)
 			remove_or_refuse_using_clause(stmt, command);
 	}

@@ -124,12 +124,9 @@ drop_keys_of_column(Command *command, const AlterTableCmd *sub)
 {
 	String	   *column = makeString(sub->name);
 	bool		retypes = sub->subtype == AT_AlterColumnType;
-	ListCell   *lc;
 
-	foreach(lc, htable_fkeys_of_table(command->relid))
+	foreach_ptr(HtableForeignKey, key, htable_fkeys_of_table(command->relid))
 	{
-		HtableForeignKey *key = lfirst(lc);
-
 		if (!(key->from.relid == command->relid && list_member(key->from.columns, column)) &&
 			!(retypes && key->to.relid == command->relid && list_member(key->to.columns, column)))
 			continue;
@@ -203,9 +200,8 @@ begin_alter_table(Command *command, AlterTableStmt *stmt)
 		if (take_subcommand(command, lfirst(lc), stmt->objtype == OBJECT_FOREIGN_TABLE))
 			stmt->cmds = foreach_delete_current(stmt->cmds, lc);
 	}
-	foreach(lc, stmt->cmds)
+	foreach_ptr(const AlterTableCmd, sub, stmt->cmds)
 	{
-		const AlterTableCmd *sub = lfirst(lc);
 		const char *name = sub->subtype == AT_AddConstraint ? castNode(Constraint, sub->def)->conname : NULL;
 
 		if (name != NULL && htable_fkey_named(command->relid, name) != NULL)
@@ -309,10 +305,8 @@ check_redeclared_table(const HtableMapping *before)
 		htable_check_changed_columns(before, lfirst(lc));
 	if (keys == NIL || !htable_check_changed_families(before, ((const HtableForeignKey *) linitial(keys))->name))
 		return;
-	foreach(lc, keys)
+	foreach_ptr(const HtableForeignKey, key, keys)
 	{
-		const HtableForeignKey *key = lfirst(lc);
-
 		if (key->is_valid && htable_fkey_storage(key->from.relid) == before->relid)
 			htable_validate_key(key);
 	}
@@ -330,11 +324,11 @@ end_command(Command *command)
 	if (created == NIL)
 		return;
 	command->relid = linitial_oid(created);
-	foreach(lc, command->retyped)
+	foreach_ptr(HtableForeignKey, item, command->retyped)
 	{
-		htable_add_key(lfirst(lc), NULL);
-		if (((HtableForeignKey *) lfirst(lc))->is_valid)
-			htable_validate_key(lfirst(lc));
+		htable_add_key(item, NULL);
+		if (item->is_valid)
+			htable_validate_key(item);
 	}
 	if (command->before != NULL)
 		check_redeclared_table(command->before);
@@ -368,10 +362,9 @@ cascades(const Node *stmt)
 {
 	bool		found = IsA(stmt, DropStmt) ? ((const DropStmt *) stmt)->behavior == DROP_CASCADE :
 		IsA(stmt, DropOwnedStmt) && ((const DropOwnedStmt *) stmt)->behavior == DROP_CASCADE;
-	ListCell   *lc;
 
-	foreach(lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
-		found |= lfirst_node(AlterTableCmd, lc)->behavior == DROP_CASCADE;
+	foreach_node(AlterTableCmd, cmd, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+		found |= cmd->behavior == DROP_CASCADE;
 	return found;
 }
 
@@ -435,12 +428,10 @@ verify_key(const Node *stmt, const HtableForeignKey *key, Oid relid)
 void
 htable_verify_keys_after(const Node *stmt)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_dump_is_being_restored() ? NIL :
-			htable_stored_key_triggers(InvalidOid, HTABLE_KEY_TRIGGER_PREFIX))
+	foreach_ptr(const HtableStoredTrigger, trigger,
+				htable_dump_is_being_restored() ? NIL :
+				htable_stored_key_triggers(InvalidOid, HTABLE_KEY_TRIGGER_PREFIX))
 	{
-		const HtableStoredTrigger *trigger = lfirst(lc);
 		const HtableForeignKey *key;
 
 		if (!trigger->is_clone && strcmp(trigger->suffix, "_end") != 0 &&
@@ -457,19 +448,17 @@ check_concurrent_drop(const DropStmt *stmt)
 {
 	const RangeVar *name;
 	Oid			table;
-	ListCell   *lc;
 
 	if (!IsA(stmt, DropStmt) || !stmt->concurrent || stmt->behavior == DROP_CASCADE)
 		return;
 	name = makeRangeVarFromNameList(linitial(stmt->objects));
 	table = IndexGetRelation(RangeVarGetRelid(name, NoLock, true), true);
-	foreach(lc, name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
-			fetch_search_path(true))
-		table = OidIsValid(table) ? table : htable_table_of_own_index(lfirst_oid(lc), name->relname, InvalidOid);
-	foreach(lc, OidIsValid(table) ? htable_fkeys_of_table(table) : NIL)
+	foreach_oid(oid,
+				name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
+				fetch_search_path(true))
+		table = OidIsValid(table) ? table : htable_table_of_own_index(oid, name->relname, InvalidOid);
+	foreach_ptr(const HtableForeignKey, key, OidIsValid(table) ? htable_fkeys_of_table(table) : NIL)
 	{
-		const HtableForeignKey *key = lfirst(lc);
-
 		if (htable_fkey_storage(key->to.relid) == table && !htable_fkey_has_unique_index(key, name->relname))
 			drop_dependent_key((const Node *) stmt, key->id, key->name, key->from.relid);
 	}
@@ -493,14 +482,14 @@ keep_triggers_enabled(const AlterTableCmd *sub, Oid relid)
 {
 	bool		names_trigger = (sub->subtype == AT_DisableTrig || sub->subtype == AT_EnableReplicaTrig) &&
 		htable_is_key_trigger(sub->name);
-	ListCell   *lc;
 
 	if ((names_trigger || sub->subtype == AT_DisableTrigAll) && !superuser())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("permission denied to disable the foreign keys of table \"%s\"", get_rel_name(relid))));
-	foreach(lc, sub->subtype == AT_DisableTrigUser ? htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX) : NIL)
+	foreach_ptr(HtableStoredTrigger, trigger,
+				sub->subtype == AT_DisableTrigUser ? htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX) : NIL)
 		(void) htable_run_sql(relid, psprintf("ALTER TABLE %s ENABLE TRIGGER %s", htable_fkey_table_sql(relid),
-											  quote_identifier(((HtableStoredTrigger *) lfirst(lc))->name)));
+											  quote_identifier(trigger->name)));
 }
 
 static void
@@ -508,22 +497,18 @@ check_subcommands(const AlterTableStmt *stmt)
 {
 	Oid			relid = RangeVarGetRelid(stmt->relation, NoLock, true);
 	List	   *keys = OidIsValid(relid) ? htable_fkeys_of_table(relid) : NIL;
-	ListCell   *sub;
-	ListCell   *lc;
 
-	foreach(sub, keys != NIL ? stmt->cmds : NIL)
+	foreach_node(AlterTableCmd, cmd, keys != NIL ? stmt->cmds : NIL)
 	{
-		keep_triggers_enabled(lfirst(sub), relid);
-		foreach(lc, keys)
+		keep_triggers_enabled(cmd, relid);
+		foreach_ptr(const HtableForeignKey, key, keys)
 		{
-			const HtableForeignKey *key = lfirst(lc);
-
-			if (lfirst_node(AlterTableCmd, sub)->subtype == AT_ChangeOwner &&
+			if (cmd->subtype == AT_ChangeOwner &&
 				htable_fkey_owner(key->from.relid) != htable_fkey_owner(key->to.relid))
 				ereport(WARNING, (errmsg("the tables of foreign key \"%s\" now have different owners", key->name),
 								  errhint("Give them one owner, or a dump cannot restore the key.")));
-			if (reinterprets_key(stmt, lfirst(sub), relid, &key->from) ||
-				reinterprets_key(stmt, lfirst(sub), relid, &key->to))
+			if (reinterprets_key(stmt, cmd, relid, &key->from) ||
+				reinterprets_key(stmt, cmd, relid, &key->to))
 				htable_refuse_key(key->name, "The statement could change the values of its columns.");
 		}
 	}
@@ -535,12 +520,10 @@ check_handmade_trigger(const char *name)
 {
 	List	   *seen = NIL;
 	Oid			owner = InvalidOid;
-	ListCell   *lc;
 
-	foreach(lc, htable_is_key_trigger(name) ? htable_stored_key_triggers(InvalidOid, htable_fkey_id_of(name)) : NIL)
+	foreach_ptr(const HtableStoredTrigger, trigger,
+				htable_is_key_trigger(name) ? htable_stored_key_triggers(InvalidOid, htable_fkey_id_of(name)) : NIL)
 	{
-		const HtableStoredTrigger *trigger = lfirst(lc);
-
 		(void) htable_check_caller_owns_table(trigger->relid);
 		if (trigger->is_clone || strcmp(trigger->suffix, "_end") == 0)
 			continue;
@@ -615,19 +598,16 @@ htable_fkeys_on_ddl_event(const EventTriggerData *event)
 static bool
 set_named_keys(const List *keys, const RangeVar *name, bool is_deferred)
 {
-	ListCell   *schema;
-
-	foreach(schema, name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, false)) :
-			fetch_search_path(true))
+	foreach_oid(oid,
+				name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, false)) :
+				fetch_search_path(true))
 	{
-		bool		has_constraint = ConstraintNameExists(name->relname, lfirst_oid(schema));
+		bool		has_constraint = ConstraintNameExists(name->relname, oid);
 		bool		has_key = false;
 
-		for (int i = 0; i < list_length(keys); i++)
+		foreach_ptr(const HtableForeignKey, key, keys)
 		{
-			const HtableForeignKey *key = list_nth(keys, i);
-
-			if (strcmp(key->name, name->relname) != 0 || get_rel_namespace(key->from.relid) != lfirst_oid(schema))
+			if (strcmp(key->name, name->relname) != 0 || get_rel_namespace(key->from.relid) != oid)
 				continue;
 			if (is_deferred && !key->is_deferrable)
 				ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),

@@ -302,9 +302,9 @@ end_as_owner(Caller caller)
 void
 htable_serialize_key_values(StringInfo into, TupleTableSlot *slot, const List *attnums)
 {
-	for (int i = 0; i < list_length(attnums); i++)
+	foreach_int(attnum, attnums)
 	{
-		Form_pg_attribute att = TupleDescAttr(slot->tts_tupleDescriptor, list_nth_int(attnums, i) - 1);
+		Form_pg_attribute att = TupleDescAttr(slot->tts_tupleDescriptor, attnum - 1);
 		bool		is_null;
 		Datum		value = slot_getattr(slot, att->attnum, &is_null);
 		char	   *end;
@@ -545,11 +545,9 @@ htable_check_keys_within_truncate(const List *foreign_tables)
 {
 	/* A trigger may be running within another TRUNCATE. */
 	bool		knows_all = htable_truncated_tables != NULL && htable_trigger_depth() == 0;
-	ListCell   *lc;
 
-	foreach(lc, htable_fkeys_of_table(InvalidOid))
+	foreach_ptr(const HtableForeignKey, key, htable_fkeys_of_table(InvalidOid))
 	{
-		const HtableForeignKey *key = lfirst(lc);
 		Oid			referenced = htable_fkey_storage(key->to.relid);
 		bool		needs_check;
 		Relation	rel;

@@ -117,21 +117,18 @@ htable_fkey_has_unique_index(const HtableForeignKey *key, const char *without)
 {
 	Oid			storage = htable_fkey_storage(key->to.relid);
 	bool		is_found = are_same_columns(unique_row_key(storage), key->to.columns);
-	ListCell   *lc;
 
-	foreach(lc, htable_is_hbase_foreign_table(storage) ? htable_load_index_definitions(storage) : NIL)
-	{
-		const HtableIndexDefinition *index = lfirst(lc);
-
+	foreach_ptr(const HtableIndexDefinition, index,
+				htable_is_hbase_foreign_table(storage) ? htable_load_index_definitions(storage) : NIL)
 		is_found |= index->is_unique && !index->is_invalid && strcmp(index->name, without) != 0 &&
 			!htable_index_is_computed(index) && are_same_columns(as_strings(index->columns), key->to.columns);
-	}
-	foreach(lc, is_found ? NIL :
-			htable_query_oids(storage, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indisunique "
-							  "AND indisvalid AND indimmediate AND NOT indisexclusion AND indpred IS NULL "
-							  "AND indexprs IS NULL"))
-		is_found |= strcmp(get_rel_name(lfirst_oid(lc)), without) != 0 &&
-			are_same_columns(columns_of_local_index(lfirst_oid(lc)), key->to.columns);
+	foreach_oid(oid,
+				is_found ? NIL :
+				htable_query_oids(storage, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indisunique "
+				"AND indisvalid AND indimmediate AND NOT indisexclusion AND indpred IS NULL "
+				"AND indexprs IS NULL"))
+		is_found |= strcmp(get_rel_name(oid), without) != 0 &&
+			are_same_columns(columns_of_local_index(oid), key->to.columns);
 	return is_found;
 }
 
@@ -449,12 +446,11 @@ prepare_hbase_table(Oid relid)
 {
 	const HtableMapping *table = htable_mapping_make(relid);
 	HtableConnection *connection = connect_as_owner(table);
-	ListCell   *lc;
 
-	foreach(lc, htable_foreign_tables_naming(table->serverid, table->table_name))
+	foreach_oid(oid, htable_foreign_tables_naming(table->serverid, table->table_name))
 	{
-		if (htable_is_writable(lfirst_oid(lc)))
-			LockRelationOid(lfirst_oid(lc), ShareLock);
+		if (htable_is_writable(oid))
+			LockRelationOid(oid, ShareLock);
 	}
 	if (htable_may_be_phoenix_table(table) && htable_phoenix_definition(connection, table->table_name, NULL) != NULL)
 		return psprintf("Apache Phoenix has table \"%s\".", table->relname);

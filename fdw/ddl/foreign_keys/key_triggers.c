@@ -89,12 +89,10 @@ htable_fkey_id_of(const char *trigger_name)
 static void
 read_end(HtableFkeyEnd *end, const HtableStoredTrigger *trigger)
 {
-	ListCell   *lc;
-
 	*end = (HtableFkeyEnd) {trigger->relid, NIL, trigger->oid};
-	foreach(lc, trigger->condition != NULL ? pull_var_clause(stringToNode(trigger->condition), 0) : NIL)
+	foreach_node(Var, var, trigger->condition != NULL ? pull_var_clause(stringToNode(trigger->condition), 0) : NIL)
 	{
-		AttrNumber	attnum = lfirst_node(Var, lc)->varattno;
+		AttrNumber	attnum = var->varattno;
 		char	   *name = attnum > 0 ? get_attname(end->relid, attnum, true) : NULL;
 
 		if (name != NULL)
@@ -121,12 +119,11 @@ htable_load_key(const char *id)
 	HtableForeignKey *key = palloc0_object(HtableForeignKey);
 	Oid			function = htable_fkey_function();
 	int			ends = 0;
-	ListCell   *lc;
 
 	key->id = pstrdup(id);
-	foreach(lc, strlen(id) == HTABLE_KEY_ID_LENGTH ? htable_stored_key_triggers(InvalidOid, id) : NIL)
+	foreach_ptr(const HtableStoredTrigger, trigger,
+				strlen(id) == HTABLE_KEY_ID_LENGTH ? htable_stored_key_triggers(InvalidOid, id) : NIL)
 	{
-		const HtableStoredTrigger *trigger = lfirst(lc);
 		bool		refers = strcmp(trigger->suffix, "_from") == 0;
 
 		if (trigger->is_clone || trigger->function != function || (!refers && strcmp(trigger->suffix, "_to") != 0))
@@ -147,11 +144,9 @@ List *
 htable_fkeys_of_table(Oid relid)
 {
 	List	   *keys = NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX))
+	foreach_ptr(const HtableStoredTrigger, trigger, htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX))
 	{
-		const HtableStoredTrigger *trigger = lfirst(lc);
 		bool		refers = strcmp(trigger->suffix, "_from") == 0;
 		bool		is_wanted = OidIsValid(relid) ? strcmp(trigger->suffix, "_end") != 0 : refers && !trigger->is_clone;
 		HtableForeignKey *key = is_wanted ? htable_load_key(htable_fkey_id_of(trigger->name)) : NULL;
@@ -165,12 +160,8 @@ htable_fkeys_of_table(Oid relid)
 HtableForeignKey *
 htable_fkey_named(Oid relid, const char *name)
 {
-	ListCell   *lc;
-
-	foreach(lc, OidIsValid(relid) ? htable_fkeys_of_table(relid) : NIL)
+	foreach_ptr(HtableForeignKey, key, OidIsValid(relid) ? htable_fkeys_of_table(relid) : NIL)
 	{
-		HtableForeignKey *key = lfirst(lc);
-
 		if (key->from.relid == relid && strcmp(key->name, name) == 0)
 			return key;
 	}
@@ -226,13 +217,10 @@ Datum
 htable_defined_foreign_keys(PG_FUNCTION_ARGS)
 {
 	const ReturnSetInfo *result = (const ReturnSetInfo *) fcinfo->resultinfo;
-	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(lc, htable_fkeys_of_table(InvalidOid))
+	foreach_ptr(const HtableForeignKey, key, htable_fkeys_of_table(InvalidOid))
 	{
-		const HtableForeignKey *key = lfirst(lc);
-
 		LockRelationOid(key->to.relid, AccessShareLock);
 		if (get_rel_name(key->to.relid) != NULL)
 			tuplestore_putvalues(result->setResult, result->setDesc, (Datum[]) {
@@ -281,17 +269,17 @@ void
 htable_store_key(const HtableForeignKey *key)
 {
 	Oid			referenced = htable_fkey_storage(key->to.relid);
-	ListCell   *lc;
 
 	Assert(key->from.columns != NIL && list_length(key->from.columns) == list_length(key->to.columns));
 	htable_store_key_arguments(key);
 	(void) create_trigger(key->to.relid, key->id, "_to",
 						  psprintf("DELETE OR UPDATE ON t FOR EACH ROW WHEN (OLD.%s IS NOT NULL)",
 								   join_columns(&key->to, " IS NOT NULL AND OLD.")), "");
-	foreach(lc, list_concat_unique_oid(NIL, list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid),
-														   key->to.relid, referenced)))
-		(void) create_trigger(lfirst_oid(lc), key->id, "_end",
-							  lfirst_oid(lc) == referenced && get_rel_relkind(referenced) == RELKIND_RELATION ?
+	foreach_oid(oid,
+				list_concat_unique_oid(NIL, list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid),
+				key->to.relid, referenced)))
+		(void) create_trigger(oid, key->id, "_end",
+							  oid == referenced && get_rel_relkind(referenced) == RELKIND_RELATION ?
 							  "INSERT OR UPDATE OR DELETE OR TRUNCATE ON t" : "INSERT OR UPDATE OR DELETE ON t", "");
 }
 
@@ -344,34 +332,30 @@ lock_for_drop(Oid relid)
 void
 htable_drop_key_triggers(const char *id)
 {
-	ListCell   *lc;
-
 	Assert(strlen(id) == HTABLE_KEY_ID_LENGTH);
 	/* A parent is locked before its partition, as by any query. */
 	for (int partitions = 0; partitions <= 1; partitions++)
 	{
-		foreach(lc, htable_stored_key_triggers(InvalidOid, id))
+		foreach_ptr(HtableStoredTrigger, trigger, htable_stored_key_triggers(InvalidOid, id))
 		{
-			Oid			relid = ((HtableStoredTrigger *) lfirst(lc))->relid;
+			Oid			relid = trigger->relid;
 
 			if (get_rel_relispartition(relid) == partitions)
 				lock_for_drop(relid);
 		}
 	}
-	foreach(lc, htable_stored_key_triggers(InvalidOid, id))
-		delete_object(TriggerRelationId, Anum_pg_trigger_oid, ((HtableStoredTrigger *) lfirst(lc))->oid);
+	foreach_ptr(HtableStoredTrigger, trigger, htable_stored_key_triggers(InvalidOid, id))
+		delete_object(TriggerRelationId, Anum_pg_trigger_oid, trigger->oid);
 	CommandCounterIncrement();
 }
 
 void
 htable_drop_key_constraint(const HtableForeignKey *key, Oid constraint)
 {
-	ListCell   *lc;
-
 	lock_for_drop(key->from.relid);
 	lock_for_drop(key->to.relid);
-	foreach(lc, htable_query_oids(constraint, "SELECT oid FROM pg_trigger WHERE tgconstraint = $1"))
-		delete_object(TriggerRelationId, Anum_pg_trigger_oid, lfirst_oid(lc));
+	foreach_oid(oid, htable_query_oids(constraint, "SELECT oid FROM pg_trigger WHERE tgconstraint = $1"))
+		delete_object(TriggerRelationId, Anum_pg_trigger_oid, oid);
 	delete_object(ConstraintRelationId, Anum_pg_constraint_oid, constraint);
 	CommandCounterIncrement();
 }

@@ -389,16 +389,14 @@ htable_report_key_parts(const HtableDeclaration *declaration, Oid relid)
 	List	   *parts = suggest_parts(declaration);
 	StringInfoData sql;
 	StringInfoData detail;
-	ListCell   *lc;
 
 	if (parts == NIL)
 		return;
 	initStringInfo(&sql);
 	initStringInfo(&detail);
-	foreach(lc, parts)
+	foreach_ptr(SuggestedPart, part, parts)
 	{
-		SuggestedPart *part = lfirst(lc);
-		char	   *wanted = psprintf("key%d", foreach_current_index(lc) + 1);
+		char	   *wanted = psprintf("key%d", foreach_current_index(part) + 1);
 		char	   *name = htable_import_column_name(declaration->names, wanted, "_part");
 
 		if (part->expression != NULL)

@@ -59,10 +59,9 @@ static bool
 columns_have_common_type(List *columns)
 {
 	HtableEvidence all = {0};
-	ListCell   *lc;
 
-	foreach(lc, columns)
-		htable_evidence_merge(&all, &((HtableSampledColumn *) lfirst(lc))->evidence);
+	foreach_ptr(HtableSampledColumn, column, columns)
+		htable_evidence_merge(&all, &column->evidence);
 	htable_evidence_classify(&all, htable_text_bytes(""));
 	return all.text || all.class.type != RC_VALUE_UNKNOWN;
 }
@@ -92,19 +91,16 @@ binary_data_columns(List *candidates)
 {
 	const HtableSampledColumn *commonest[UCHAR_MAX + 1] = {0};
 	List	   *data = NIL;
-	ListCell   *lc;
 
-	foreach(lc, candidates)
+	foreach_ptr(const HtableSampledColumn, column, candidates)
 	{
-		const HtableSampledColumn *column = lfirst(lc);
 		const HtableSampledColumn **model = &commonest[column->name.qualifier.data[0]];
 
 		if (!is_utf8(column->name.qualifier) && (*model == NULL || (*model)->evidence.values < column->evidence.values))
 			*model = column;
 	}
-	foreach(lc, candidates)
+	foreach_ptr(HtableSampledColumn, column, candidates)
 	{
-		HtableSampledColumn *column = lfirst(lc);
 		rc_bytes	name = column->name.qualifier;
 		const HtableSampledColumn *model = commonest[name.data[0]];
 
@@ -125,11 +121,9 @@ text_data_columns(List *candidates, const HtableSampledFamily *family, bool is_d
 	List	   *data = NIL;
 	List	   *data_or_rare = NIL;
 	List	   *data_or_sparse = NIL;
-	ListCell   *lc;
 
-	foreach(lc, candidates)
+	foreach_ptr(HtableSampledColumn, column, candidates)
 	{
-		HtableSampledColumn *column = lfirst(lc);
 		bool		is_id = qualifier_looks_like_date_or_id(column->name.qualifier, is_dense_family);
 
 		if (column->is_data)
@@ -156,10 +150,8 @@ text_data_columns(List *candidates, const HtableSampledFamily *family, bool is_d
 static void
 mark_as_data(List *columns)
 {
-	ListCell   *lc;
-
-	foreach(lc, columns)
-		((HtableSampledColumn *) lfirst(lc))->is_data = true;
+	foreach_ptr(HtableSampledColumn, column, columns)
+		column->is_data = true;
 }
 
 void
@@ -177,16 +169,16 @@ htable_find_data_columns(const HtableSample *sample, HtableSampledFamily *family
 		dense += is_dense(lfirst(lc), family);
 	is_dense_family = family->rows > 1 && dense * 2 > list_length(all);
 	numbers_columns = sample->is_phoenix || (is_dense_family && list_length(all) <= HTABLE_FEW_QUALIFIERS);
-	foreach(lc, all)
-		if (((HtableSampledColumn *) lfirst(lc))->name.qualifier.len > (numbers_columns ? MAX_COLUMN_NUMBER_BYTES : 0))
-			candidates = lappend(candidates, lfirst(lc));
+	foreach_ptr(HtableSampledColumn, column, all)
+		if (column->name.qualifier.len > (numbers_columns ? MAX_COLUMN_NUMBER_BYTES : 0))
+			candidates = lappend(candidates, column);
 	binary = binary_data_columns(candidates);
 	family->has_binary_data = binary != NIL;
 	mark_as_data(binary);
 	mark_as_data(text_data_columns(candidates, family, is_dense_family));
-	foreach(lc, all)
-		if (((HtableSampledColumn *) lfirst(lc))->is_data)
-			family->data = lappend(family->data, lfirst(lc));
+	foreach_ptr(HtableSampledColumn, column, all)
+		if (column->is_data)
+			family->data = lappend(family->data, column);
 }
 
 /*

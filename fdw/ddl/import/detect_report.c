@@ -89,7 +89,6 @@ htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 {
 	const HtableEvidence *keys = &declaration->sample->key;
 	TypeDetectionReport report = {relid};
-	ListCell   *lc;
 
 	initStringInfo(&report.lines);
 	initStringInfo(&report.alterations);
@@ -102,12 +101,8 @@ htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 		if (declaration->columns[i].name != NULL)
 			report_detected_column_type(&report, declaration->columns[i].name,
 										&declaration->columns[i].sampled->evidence, "cell");
-	foreach(lc, declaration->maps)
-	{
-		const HtableDeclaredMap *map = lfirst(lc);
-
+	foreach_ptr(const HtableDeclaredMap, map, declaration->maps)
 		report_detected_column_type(&report, map->name, &map->evidence, "member");
-	}
 	if (report.columns > MAX_COLUMNS_IN_NOTICE)
 		appendStringInfo(&report.lines, "\n... and %d more; see their comments",
 						 report.columns - MAX_COLUMNS_IN_NOTICE);

@@ -109,11 +109,9 @@ find_similar_table_name(const char *name, List *offered)
 void
 htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offered)
 {
-	ListCell   *lc;
-
-	foreach(lc, stmt->table_list)
+	foreach_node(RangeVar, var, stmt->table_list)
 	{
-		const char *name = lfirst_node(RangeVar, lc)->relname;
+		const char *name = var->relname;
 		const char *closest = find_similar_table_name(name, offered);
 
 		if (closest == name)

@@ -565,12 +565,8 @@ htable_index_create_invalid(Oid relid, HtableIndexDefinition *index)
 bool
 htable_index_table_is_used(const char *name, Oid dropped_from)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_indexed_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_indexed_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (strstr(table->definitions, name + strlen(name) - HTABLE_INDEX_ID_DIGITS) != NULL &&
 			(!OidIsValid(dropped_from) || table->relid == dropped_from || htable_is_writable(table->relid)))
 			return true;
@@ -585,11 +581,8 @@ htable_index_table_is_used(const char *name, Oid dropped_from)
 void
 htable_drop_unused_index_tables(void)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_take_index_tables_in_doubt())
+	foreach_ptr(const HtableIndexTable, table, htable_take_index_tables_in_doubt())
 	{
-		const HtableIndexTable *table = lfirst(lc);
 		HtableConnection *connection;
 		const char *creator;
 		bool		is_used = htable_index_table_is_used(table->name, table->relid);

@@ -69,7 +69,6 @@ htable_index_command_open(const Node *stmt, bool is_top_level)
 	HtableIndexCommand command;
 	List	   *locks = NIL;
 	List	   *earlier;
-	ListCell   *lc;
 
 	do
 	{
@@ -83,9 +82,8 @@ htable_index_command_open(const Node *stmt, bool is_top_level)
 			if (command.concurrently)
 				PreventInTransactionBlock(is_top_level, psprintf("%s CONCURRENTLY", command.tag));
 		}
-		foreach(lc, command.actions)
+		foreach_ptr(const IndexAction, action, command.actions)
 		{
-			const IndexAction *action = lfirst(lc);
 			LOCKMODE	mode = action->kind == DROP ? AccessExclusiveLock : ShareRowExclusiveLock;
 
 			if (OidIsValid(action->dropped_on))
@@ -200,12 +198,8 @@ show_index_on_parent(Oid parent, IndexStmt *stmt, char *name, const char *sql)
 static void
 name_parenthesized_columns(Oid relid, IndexStmt *stmt)
 {
-	ListCell   *lc;
-
-	foreach(lc, stmt->unique ? stmt->indexParams : NIL)
+	foreach_ptr(IndexElem, element, stmt->unique ? stmt->indexParams : NIL)
 	{
-		IndexElem  *element = lfirst(lc);
-
 		if (element->expr == NULL || !IsA(element->expr, Var) || ((Var *) element->expr)->varattno <= 0)
 			continue;
 		element->name = get_attname(relid, ((Var *) element->expr)->varattno, false);
@@ -320,14 +314,10 @@ fold_again(Oid relid, HtableIndexDefinition *index)
 void
 htable_rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
 {
-	ListCell   *lc;
-
 	if (indexes == NIL || htable_built_indexes(indexes) != NIL)
 		check_may_build(command, relid);
-	foreach(lc, indexes)
+	foreach_ptr(HtableIndexDefinition, index, indexes)
 	{
-		HtableIndexDefinition *index = lfirst(lc);
-
 		if (index->is_stale)
 			accept_current_names(relid, index);
 		else if (htable_index_is_computed(index))
@@ -344,13 +334,10 @@ htable_rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *index
 static void
 check_unbuilt_indexes_of_column(Oid relid, const char *column)
 {
-	ListCell   *lc;
-
 	if (!may_create_in_schema(relid))
 		return;
-	foreach(lc, htable_load_index_definitions(relid))
+	foreach_ptr(const HtableIndexDefinition, index, htable_load_index_definitions(relid))
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
 		ErrorContextCallback context = {error_context_stack, htable_index_error_context, (void *) index->name};
 		int			level;
 
@@ -377,17 +364,12 @@ fold_again_if_retyped(Oid relid, HtableIndexDefinition *index, const List *alter
 	ErrorContextCallback context = {error_context_stack, htable_index_error_context, index->name};
 	const HtableMapping *table = htable_index_is_computed(index) ? htable_mapping_make(relid) : NULL;
 	bool		is_retyped = false;
-	ListCell   *lc;
 
-	foreach(lc, table != NULL ? htable_indexed_columns(table, index) : NIL)
-	{
-		const HtableColumn *column = lfirst(lc);
-
+	foreach_ptr(const HtableColumn, column, table != NULL ? htable_indexed_columns(table, index) : NIL)
 		is_retyped |= htable_list_has_name(altered, column->name) &&
 			htable_list_has_name(index->inputs, column->name) &&
 			(getBaseType(column->typid) >= FirstGenbkiObjectId || column->kind == HTABLE_COLUMN_KEY ||
 			 htable_make_own_index(table, index, &(const char *) {NULL}) == NULL);
-	}
 	error_context_stack = &context;
 	if (is_retyped)
 		htable_fold_index(relid, index);
@@ -401,20 +383,17 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 	bool		is_verified = !htable_dump_is_being_restored();
 	List	   *columns = NIL;
 	Oid			named;
-	ListCell   *table;
 	ListCell   *lc;
 
-	foreach(lc, stmt->cmds)
+	foreach_node(AlterTableCmd, cmd, stmt->cmds)
 	{
-		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
-			columns = lappend(columns, lfirst_node(AlterTableCmd, lc)->name);
+		if (cmd->subtype == AT_AlterColumnType)
+			columns = lappend(columns, cmd->name);
 	}
 	if (columns == NIL || !OidIsValid(named = RangeVarGetRelid(stmt->relation, NoLock, true)))
 		return;
-	foreach(table, htable_hbase_tables_among_inheritors(named))
+	foreach_oid(relid, htable_hbase_tables_among_inheritors(named))
 	{
-		Oid			relid = lfirst_oid(table);
-
 		foreach(lc, is_verified ? columns : NIL)
 			check_unbuilt_indexes_of_column(relid, lfirst(lc));
 		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
@@ -517,20 +496,20 @@ void
 htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt)
 {
 	Oid			relid;
-	ListCell   *lc;
 
 	if (stmt->relation == NULL)
 		return;
 	CommandCounterIncrement();
 	relid = get_relname_relid(stmt->relation->relname, get_namespace_oid(stmt->newschema, true));
-	foreach(lc, htable_is_hbase_foreign_table(relid) && htable_holds_lock(relid, AccessExclusiveLock) ?
-			htable_load_index_definitions(relid) : NIL)
+	foreach_ptr(HtableIndexDefinition, definition,
+				htable_is_hbase_foreign_table(relid) && htable_holds_lock(relid, AccessExclusiveLock) ?
+				htable_load_index_definitions(relid) : NIL)
 	{
-		const char *name = ((HtableIndexDefinition *) lfirst(lc))->name;
+		const char *name = definition->name;
 		Oid			shown_by = IndexGetRelation(get_relname_relid(name, get_rel_namespace(relid)), true);
 
-		if (htable_table_under_parent(shown_by) != relid && htable_rename_index_if_taken(relid, lfirst(lc)))
-			htable_index_store(relid, name, lfirst(lc));
+		if (htable_table_under_parent(shown_by) != relid && htable_rename_index_if_taken(relid, definition))
+			htable_index_store(relid, name, definition);
 	}
 }
 
@@ -540,14 +519,13 @@ static void
 notice_skipped_partitions(const IndexStmt *stmt)
 {
 	Oid			relid = RangeVarGetRelid(stmt->relation, NoLock, true);
-	ListCell   *lc;
 
 	if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE || !stmt->relation->inh || stmt->unique)
 		return;
-	foreach(lc, htable_hbase_tables_among_inheritors(relid))
+	foreach_oid(inheritor_oid, htable_hbase_tables_among_inheritors(relid))
 	{
-		if (!htable_has_index_named(lfirst_oid(lc), stmt->idxname))
-			ereport(NOTICE, (errmsg("foreign partition \"%s\" does not get the index", get_rel_name(lfirst_oid(lc))),
+		if (!htable_has_index_named(inheritor_oid, stmt->idxname))
+			ereport(NOTICE, (errmsg("foreign partition \"%s\" does not get the index", get_rel_name(inheritor_oid)),
 							 errhint("If it has the option \"exclusive\", create an index on the partition itself.")));
 	}
 }

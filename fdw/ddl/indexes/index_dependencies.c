@@ -227,9 +227,9 @@ objects_called_by_indexes(const List *tables)
 	List	   *others = NIL;
 	ListCell   *lc;
 
-	foreach(lc, tables)
+	foreach_ptr(const HtableIndexedTable, table, tables)
 	{
-		const char *definitions = ((const HtableIndexedTable *) lfirst(lc))->definitions;
+		const char *definitions = table->definitions;
 
 		if (has_word(definitions, "condition") && (strchr(definitions, '.') != NULL || strstr(definitions, "::")))
 			appendStringInfo(texts, "%s ", definitions);
@@ -282,9 +282,8 @@ may_call(const Caller *caller, const NamedObject *object)
 static List *
 with_callers(HtableIndexWatch *watch, List *objects)
 {
-	for (int i = 0; i < list_length(objects); i++)
+	foreach_ptr(const NamedObject, object, objects)
 	{
-		const NamedObject *object = list_nth(objects, i);
 		const char *oid = psprintf("%u", object->oid);
 		ListCell   *lc;
 
@@ -367,11 +366,8 @@ lock_and_load_definitions(Oid relid)
 static void
 note_dependents(HtableIndexWatch *watch, Oid relid, const List *objects, const char *cause)
 {
-	ListCell   *lc;
-
-	foreach(lc, lock_and_load_definitions(relid))
+	foreach_ptr(const HtableIndexDefinition, index, lock_and_load_definitions(relid))
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
 		Dependent	dependent = {relid, index->name,.cause = cause};
 
 		if (index->is_stale || is_noted(watch, relid, index->name) ||
@@ -428,7 +424,6 @@ htable_index_watch_object(HtableIndexWatch *watch, Oid class, Oid oid)
 {
 	MemoryContext caller = MemoryContextSwitchTo(watch->context);
 	List	   *objects = NIL;
-	ListCell   *lc;
 
 	append_object(&objects, class, oid);
 	/* Waits for the sessions that are folding the function into an index. */
@@ -441,10 +436,8 @@ htable_index_watch_object(HtableIndexWatch *watch, Oid class, Oid oid)
 		watch->has_lists = true;
 	}
 	objects = with_callers(watch, objects);
-	foreach(lc, watch->tables)
+	foreach_ptr(const HtableIndexedTable, table, watch->tables)
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (mentions_any(table->definitions, objects))
 			note_dependents(watch, table->relid, objects, getObjectDescription(&(ObjectAddress) {class, oid}, false));
 	}
@@ -455,12 +448,11 @@ void
 htable_index_watch_new_function(HtableIndexWatch *watch, const CreateFunctionStmt *stmt)
 {
 	List	   *functions = NIL;
-	ListCell   *lc;
 
 	watch->replacement = stmt;
 	watch->replaced_code = MemoryContextStrdup(watch->context, code_of_namesakes(stmt, &functions));
-	foreach(lc, functions)
-		htable_index_watch_object(watch, ProcedureRelationId, lfirst_oid(lc));
+	foreach_oid(function_oid, functions)
+		htable_index_watch_object(watch, ProcedureRelationId, function_oid);
 }
 
 /* ---- after the statement ---- */
@@ -603,11 +595,8 @@ htable_find_stale_indexes(Oid relid, bool is_restored)
 	htable_distrusts_functions = true;
 	PG_TRY();
 	{
-		ListCell   *lc;
-
-		foreach(lc, lock_and_load_definitions(relid))
+		foreach_ptr(const HtableIndexDefinition, index, lock_and_load_definitions(relid))
 		{
-			const HtableIndexDefinition *index = lfirst(lc);
 			ErrorData  *error = NULL;
 			const char *reason = why_index_is_stale(relid, index, &error);
 
@@ -628,9 +617,7 @@ htable_find_stale_indexes(Oid relid, bool is_restored)
 Datum
 htable_mark_stale_indexes(PG_FUNCTION_ARGS)
 {
-	ListCell   *lc;
-
-	foreach(lc, copy_indexed_tables())
-		htable_find_stale_indexes(((HtableIndexedTable *) lfirst(lc))->relid, false);
+	foreach_ptr(HtableIndexedTable, table, copy_indexed_tables())
+		htable_find_stale_indexes(table->relid, false);
 	PG_RETURN_VOID();
 }

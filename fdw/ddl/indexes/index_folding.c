@@ -190,11 +190,11 @@ htable_fold_index(Oid relid, HtableIndexDefinition *index)
 			index->expressions = lappend(index->expressions, fold(relid, index, lfirst(lc)));
 	}
 	index->condition = fold(relid, index, index->predicate != NULL ? index->predicate : "true");
-	foreach(lc, index->inputs)
+	foreach_ptr(char, input, index->inputs)
 	{
-		if (!htable_type_can_be_index_input(get_atttype(relid, get_attnum(relid, lfirst(lc)))))
+		if (!htable_type_can_be_index_input(get_atttype(relid, get_attnum(relid, input))))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("the type of column \"%s\" depends on other objects", (char *) lfirst(lc))));
+							errmsg("the type of column \"%s\" depends on other objects", input)));
 	}
 	if ((index->columns == NIL && index->inputs == NIL) ||
 		list_length(index->columns) + list_length(index->inputs) > INDEX_MAX_KEYS)

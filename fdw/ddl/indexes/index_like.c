@@ -20,13 +20,12 @@ like_would_omit_indexes(Oid source)
 	Oid			relid = is_parent ? under_parent : source;
 	const HtableMapping *mapping;
 	bool		omits;
-	ListCell   *lc;
 
 	if (!htable_is_hbase_foreign_table(relid))
 		return false;
 	omits = !is_parent && (mapping = htable_mapping_try(relid)) != NULL && htable_key_constraint_name(mapping) != NULL;
-	foreach(lc, htable_load_index_definitions(relid))
-		omits |= !is_parent || ((HtableIndexDefinition *) lfirst(lc))->is_unique;
+	foreach_ptr(HtableIndexDefinition, definition, htable_load_index_definitions(relid))
+		omits |= !is_parent || definition->is_unique;
 	return omits;
 }
 
@@ -52,11 +51,8 @@ new_table_is_temporary(Oid relid)
 void
 htable_refuse_uncopied_indexes(Oid relid, const List *elements)
 {
-	const ListCell *lc;
-
-	foreach(lc, elements)
+	foreach_ptr(const TableLikeClause, like, elements)
 	{
-		const TableLikeClause *like = lfirst(lc);
 		bool		is_temporary;
 
 		if (!IsA(like, TableLikeClause) || !(like->options & CREATE_TABLE_LIKE_INDEXES) ||

@@ -59,17 +59,16 @@ htable_has_index_named(Oid relid, const char *name)
 static Oid
 table_of_index(HtableIndexCommand *command, const RangeVar *name)
 {
-	ListCell   *lc;
-
 	AcceptInvalidationMessages();
 	command->is_shown = false;
 	if (htable_indexed_tables() == NIL)
 		return InvalidOid;
-	foreach(lc, name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
-			fetch_search_path(true))
+	foreach_oid(oid,
+				name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
+				fetch_search_path(true))
 	{
-		Oid			relid = htable_table_of_own_index(lfirst_oid(lc), name->relname, InvalidOid);
-		Oid			relation = get_relname_relid(name->relname, lfirst_oid(lc));
+		Oid			relid = htable_table_of_own_index(oid, name->relname, InvalidOid);
+		Oid			relation = get_relname_relid(name->relname, oid);
 		Oid			second;
 
 		if (OidIsValid(relation))
@@ -83,7 +82,7 @@ table_of_index(HtableIndexCommand *command, const RangeVar *name)
 		}
 		if (!OidIsValid(relid))
 			continue;
-		if (OidIsValid(second = htable_table_of_own_index(lfirst_oid(lc), name->relname, relid)))
+		if (OidIsValid(second = htable_table_of_own_index(oid, name->relname, relid)))
 			ereport(ERROR,
 					(errcode(ERRCODE_AMBIGUOUS_ALIAS), errmsg("index name \"%s\" is ambiguous", name->relname),
 					 errdetail("Foreign tables \"%s\" and \"%s\" both have an index of that name.",
@@ -243,29 +242,24 @@ static void
 drop_copies_of_index(HtableIndexCommand *command, Oid index)
 {
 	Oid			parent = IndexGetRelation(index, true);
-	ListCell   *lc;
 
 	if (get_rel_relkind(index) != RELKIND_PARTITIONED_INDEX || htable_dump_is_being_restored())
 		return;
-	foreach(lc, htable_hbase_tables_among_inheritors(parent))
+	foreach_oid(inheritor_oid, htable_hbase_tables_among_inheritors(parent))
 	{
-		const char *name = htable_copy_of_unique_index(lfirst_oid(lc), index);
+		const char *name = htable_copy_of_unique_index(inheritor_oid, index);
 
 		if (name != NULL)
-			add_action(command, (IndexAction) {DROP, lfirst_oid(lc), name, NULL, true,.dropped_on = parent});
+			add_action(command, (IndexAction) {DROP, inheritor_oid, name, NULL, true,.dropped_on = parent});
 	}
 }
 
 static void
 parse_alter_partitioned_table(HtableIndexCommand *command, AlterTableStmt *stmt)
 {
-	ListCell   *lc;
-
 	command->rest = (Node *) stmt;
-	foreach(lc, stmt->cmds)
+	foreach_ptr(const AlterTableCmd, sub, stmt->cmds)
 	{
-		const AlterTableCmd *sub = lfirst(lc);
-
 		if (sub->subtype == AT_DropConstraint)
 			drop_copies_of_index(command,
 								 get_constraint_index(get_relation_constraint_oid(command->relid, sub->name, true)));
@@ -300,11 +294,10 @@ notice_tables_skipped_by_reindex(const ReindexStmt *stmt)
 {
 	List	   *below = stmt->kind == REINDEX_OBJECT_TABLE ?
 		find_all_inheritors(RangeVarGetRelid(stmt->relation, NoLock, false), NoLock, NULL) : NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_indexed_tables())
+	foreach_ptr(HtableIndexedTable, table, htable_indexed_tables())
 	{
-		Oid			relid = ((HtableIndexedTable *) lfirst(lc))->relid;
+		Oid			relid = table->relid;
 
 		if (stmt->kind == REINDEX_OBJECT_DATABASE || list_member_oid(below, relid) ||
 			(stmt->kind == REINDEX_OBJECT_SCHEMA && get_rel_namespace(relid) == get_namespace_oid(stmt->name, true)))
@@ -316,21 +309,19 @@ notice_tables_skipped_by_reindex(const ReindexStmt *stmt)
 static void
 parse_reindex(HtableIndexCommand *command, const ReindexStmt *stmt)
 {
-	ListCell   *lc;
-
 	if (stmt->kind == REINDEX_OBJECT_INDEX)
 		add_action(command, (IndexAction) {REBUILD, table_of_index(command, stmt->relation), stmt->relation->relname});
 	else if (stmt->kind == REINDEX_OBJECT_TABLE)
 		add_action(command, (IndexAction) {REBUILD, table_with_constraint(stmt->relation, NULL)});
 	if (command->actions == NIL && htable_indexed_tables() != NIL)
 		notice_tables_skipped_by_reindex(stmt);
-	foreach(lc, command->actions != NIL ? stmt->params : NIL)
+	foreach_node(DefElem, def, command->actions != NIL ? stmt->params : NIL)
 	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "concurrently") == 0)
-			command->concurrently = defGetBoolean(lfirst(lc));
-		else if (strcmp(lfirst_node(DefElem, lc)->defname, "verbose") != 0)
+		if (strcmp(def->defname, "concurrently") == 0)
+			command->concurrently = defGetBoolean(def);
+		else if (strcmp(def->defname, "verbose") != 0)
 			htable_refuse_index(((IndexAction *) linitial(command->actions))->relid,
-								psprintf("REINDEX has the option \"%s\".", lfirst_node(DefElem, lc)->defname), NULL);
+								psprintf("REINDEX has the option \"%s\".", def->defname), NULL);
 	}
 }
 

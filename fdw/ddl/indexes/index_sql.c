@@ -86,13 +86,9 @@ must_be_computed(Oid relid, const IndexStmt *stmt)
 
 	foreach(lc, stmt->indexParams)
 		indexed = bms_add_member(indexed, Max(attnum_of_element(relid, lfirst(lc)), InvalidAttrNumber));
-	foreach(lc, make_ands_implicit((Expr *) stmt->whereClause))
-	{
-		const NullTest *test = lfirst(lc);
-
+	foreach_ptr(const NullTest, test, make_ands_implicit((Expr *) stmt->whereClause))
 		matters |= !IsA(test, NullTest) || test->nulltesttype != IS_NOT_NULL || !IsA(test->arg, Var) ||
 			!bms_is_member(((Var *) test->arg)->varattno, indexed);
-	}
 	return stmt->unique && (matters || bms_is_member(InvalidAttrNumber, indexed));
 }
 
@@ -104,12 +100,9 @@ written_definition(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 		.predicate = stmt->whereClause != NULL ? htable_deparse_index_expression(relid, stmt->whereClause) : NULL
 	};
 	bool		is_computed = must_be_computed(relid, stmt);
-	ListCell   *lc;
 
-	foreach(lc, stmt->indexParams)
+	foreach_ptr(const IndexElem, element, stmt->indexParams)
 	{
-		const IndexElem *element = lfirst(lc);
-
 		if (is_unbuilt || element->name != NULL)
 			index.columns = lappend(index.columns, is_unbuilt ? element_sql(relid, element) : element->name);
 		if (is_computed)
@@ -140,13 +133,13 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 	if (method != BTREE_AM_OID && (method != HASH_AM_OID || exceeds_hash_index(stmt)))
 		return psprintf("It uses access method \"%s\".", stmt->accessMethod);
 	*hint = "Index a stored generated column instead.";
-	foreach(lc, list_concat_copy(stmt->indexParams, stmt->indexIncludingParams))
+	foreach_node(IndexElem, elem, list_concat_copy(stmt->indexParams, stmt->indexIncludingParams))
 	{
-		Node	   *expression = lfirst_node(IndexElem, lc)->expr;
-		bool		may_compute = stmt->unique && foreach_current_index(lc) < list_length(stmt->indexParams);
+		Node	   *expression = elem->expr;
+		bool		may_compute = stmt->unique && foreach_current_index(elem) < list_length(stmt->indexParams);
 
 		if (expression != NULL ? !may_compute || !htable_uses_only_user_columns(expression) :
-			attnum_of_element(relid, lfirst(lc)) <= 0)
+			attnum_of_element(relid, elem) <= 0)
 			return "It has an expression or a system column.";
 	}
 	foreach(lc, stmt->indexParams)
@@ -172,15 +165,10 @@ static char *
 parameters_sql(const List *options)
 {
 	char	   *list = NULL;
-	ListCell   *lc;
 
-	foreach(lc, options)
-	{
-		DefElem    *option = lfirst(lc);
-
+	foreach_ptr(DefElem, option, options)
 		list = psprintf("%s%s%s=%s", list != NULL ? list : "", list != NULL ? ", " : "", option->defname,
 						quote_literal_cstr(option->arg != NULL ? defGetString(option) : "true"));
-	}
 	return list;
 }
 
@@ -188,11 +176,8 @@ parameters_sql(const List *options)
 static IndexStmt *
 resolve_modifiers(IndexStmt *stmt)
 {
-	ListCell   *lc;
-
-	foreach(lc, stmt->indexParams)
+	foreach_ptr(IndexElem, element, stmt->indexParams)
 	{
-		IndexElem  *element = lfirst(lc);
 		Oid			method = get_index_am_oid(stmt->accessMethod, false);
 		Oid			oid;
 
@@ -267,7 +252,6 @@ HtableIndexDefinition *
 htable_index_definition_of(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 {
 	HtableIndexDefinition *index = palloc_object(HtableIndexDefinition);
-	ListCell   *lc;
 
 	if (list_length(stmt->indexParams) + list_length(stmt->indexIncludingParams) > INDEX_MAX_KEYS)
 		ereport(ERROR, (errcode(ERRCODE_TOO_MANY_COLUMNS),
@@ -286,8 +270,8 @@ htable_index_definition_of(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 		htable_fold_index(relid, index);
 	else if (!stmt->unique && stmt->whereClause != NULL)
 		index->leading = htable_leading_columns(relid, stmt->whereClause, index->columns);
-	foreach(lc, stmt->indexIncludingParams)
-		index->included = lappend(index->included, lfirst_node(IndexElem, lc)->name);
+	foreach_node(IndexElem, elem, stmt->indexIncludingParams)
+		index->included = lappend(index->included, elem->name);
 	return index;
 }
 
@@ -376,13 +360,9 @@ htable_resolve_index(Oid relid, const HtableIndexDefinition *index, ErrorData **
 Oid
 htable_table_of_own_index(Oid schema, const char *name, Oid except)
 {
-	ListCell   *lc;
-
 	/* The copy of a concurrent move is in pg_catalog, and the names of its indexes must hide no others. */
-	foreach(lc, schema != PG_CATALOG_NAMESPACE ? htable_indexed_tables() : NIL)
+	foreach_ptr(const HtableIndexedTable, table, schema != PG_CATALOG_NAMESPACE ? htable_indexed_tables() : NIL)
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (table->relid != except && get_rel_namespace(table->relid) == schema &&
 			htable_is_hbase_foreign_table(table->relid) &&
 			htable_index_definition_named(htable_index_definitions_read(table->definitions), name) != NULL)
@@ -452,10 +432,9 @@ htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const ch
 {
 	const List *names = names_of_expressions(sql_of_elements(index));
 	StringInfo	columns = makeStringInfo();
-	ListCell   *lc;
 
-	foreach(lc, list_concat_copy(names != NIL ? names : index->columns, index->included))
-		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", (char *) lfirst(lc));
+	foreach_ptr(char, item, list_concat_copy(names != NIL ? names : index->columns, index->included))
+		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", item);
 	for (int i = 0;; i++)
 	{
 		char	   *name = makeObjectName(get_rel_name(relid), columns->data,

@@ -36,10 +36,9 @@ bool
 htable_index_can_be_unbuilt(const IndexStmt *stmt)
 {
 	bool		can = !stmt->unique && htable_uses_only_user_columns(stmt->whereClause);
-	ListCell   *lc;
 
-	foreach(lc, stmt->indexParams)
-		can &= htable_uses_only_user_columns(lfirst_node(IndexElem, lc)->expr);
+	foreach_node(IndexElem, elem, stmt->indexParams)
+		can &= htable_uses_only_user_columns(elem->expr);
 	return can;
 }
 

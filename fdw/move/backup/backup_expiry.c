@@ -46,12 +46,11 @@ drop_snapshot(void *arg)
 	HtableConnection *connection;
 	rc_status	status;
 	rc_error	err;
-	ListCell   *lc;
 
-	foreach(lc, OidIsValid(serverid) ? NIL : htable_backup_marked_relations())
+	foreach_oid(oid, OidIsValid(serverid) ? NIL : htable_backup_marked_relations())
 	{
-		if (htable_identity_read(htable_backup_identity_of(lfirst_oid(lc))).cluster == event->cluster)
-			serverid = GetForeignServerIdByRelId(lfirst_oid(lc));
+		if (htable_identity_read(htable_backup_identity_of(oid)).cluster == event->cluster)
+			serverid = GetForeignServerIdByRelId(oid);
 	}
 	if (!OidIsValid(serverid))
 		serverid = get_foreign_server_oid(event->server_name, false);
@@ -68,16 +67,16 @@ drop_backup(Relation base, const HtableBackup *backup)
 {
 	ListCell   *lc;
 
-	foreach(lc, backup->snapshots)
+	foreach_ptr(HtableBackupEvent, event, backup->snapshots)
 	{
-		ErrorData  *error = htable_attempt(drop_snapshot, lfirst(lc), true);
+		ErrorData  *error = htable_attempt(drop_snapshot, event, true);
 
 		if (error == NULL)
 			continue;
 		if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 			ReThrowError(error);
 		ereport(WARNING,
-				(errmsg("could not drop snapshot \"%s\"", ((HtableBackupEvent *) lfirst(lc))->snapshot),
+				(errmsg("could not drop snapshot \"%s\"", event->snapshot),
 				 errdetail_internal("%s", htable_redo_error_text(error))));
 		return;
 	}
@@ -100,12 +99,9 @@ htable_backup_remove_failed(const char *running)
 {
 	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
 	Snapshot	snapshot;
-	ListCell   *lc;
 
-	foreach(lc, read_events(base, &snapshot)->backups)
+	foreach_ptr(const HtableBackup, backup, read_events(base, &snapshot)->backups)
 	{
-		const HtableBackup *backup = lfirst(lc);
-
 		if (backup->start->kind == HTABLE_EVENT_BACKUP && backup->end == NULL &&
 			strcmp(backup->start->backup, running) != 0)
 			drop_backup(base, backup);
@@ -150,11 +146,9 @@ htable_renewal_ttl(void)
 	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock);
 	int64		last_called = PG_INT64_MAX;
 	int64		ttl = -1;
-	ListCell   *lc;
 
-	foreach(lc, htable_backup_events(base, NULL))
+	foreach_ptr(const HtableBackupEvent, start, htable_backup_events(base, NULL))
 	{
-		const HtableBackupEvent *start = lfirst(lc);
 		/* A DBA's change of expires_at concerns only that backup.  Those of 1.11 have nothing else. */
 		int64		own = start->ttl != 0 ? start->ttl : ttl_of(start);
 		bool		is_called;
@@ -177,13 +171,12 @@ has_lost_table(const HtableBackup *backup, List **tables)
 {
 	int			before = list_length(*tables);
 	ListCell   *each;
-	const ListCell *lc;
 
-	foreach(lc, backup->snapshots)
+	foreach_ptr(HtableBackupEvent, event, backup->snapshots)
 	{
 		foreach(each, *tables)
 		{
-			if (strcmp(((HtableBackupEvent *) lfirst(lc))->table_name, ((HtableBackupTable *) lfirst(each))->name) == 0)
+			if (strcmp(event->table_name, ((HtableBackupTable *) lfirst(each))->name) == 0)
 				*tables = foreach_delete_current(*tables, each);
 		}
 	}
@@ -259,13 +252,12 @@ htable_backup_remove_old(List *lost_tables)
 	Trimming	trimming = {htable_backup_open(HTABLE_BACKUP_LOG, RowExclusiveLock)};
 	Snapshot	snapshot;
 	const HtableBackupSurvey *survey = read_events(base, &snapshot);
-	ListCell   *lc;
 
 	trimming.horizon = drop_old_backups(base, survey->backups, lost_tables);
-	foreach(lc, survey->changes)
+	foreach_ptr(HtableBackupEvent, event, survey->changes)
 	{
-		if (htable_position_compare(((HtableBackupEvent *) lfirst(lc))->position, trimming.horizon) < 0)
-			delete_event(base, lfirst(lc));
+		if (htable_position_compare(event->position, trimming.horizon) < 0)
+			delete_event(base, event);
 	}
 	htable_log_scan(trimming.log, snapshot, false, delete_if_old, &trimming);
 	UnregisterSnapshot(snapshot);

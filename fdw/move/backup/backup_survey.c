@@ -42,7 +42,6 @@ Oid
 htable_backup_role_for(Oid serverid, const char *table_name)
 {
 	List	   *roles;
-	ListCell   *lc;
 
 	if (OidIsValid(htable_renewal_role) && htable_has_user_mapping(serverid, htable_renewal_role))
 		return htable_renewal_role;
@@ -50,15 +49,17 @@ htable_backup_role_for(Oid serverid, const char *table_name)
 		return GetUserId();
 	roles = htable_query_oids(serverid, "SELECT umuser FROM pg_user_mapping JOIN pg_authid a ON a.oid = umuser "
 							  "WHERE umserver = $1 AND rolsuper ORDER BY 1");
-	foreach(lc, htable_foreign_tables_naming(serverid, htable_is_index_table_name(table_name) ?
-											 htable_indexed_table_name(table_name) : table_name))
-		roles = lappend_oid(roles, htable_owner_of_relation(lfirst_oid(lc)));
+	foreach_oid(oid,
+				htable_foreign_tables_naming(serverid, htable_is_index_table_name(table_name) ?
+				htable_indexed_table_name(table_name) : table_name))
+		roles = lappend_oid(roles, htable_owner_of_relation(oid));
 	/* The snapshots of a dropped table have no owner. */
-	foreach(lc, list_concat(roles, htable_query_oids(serverid, "SELECT DISTINCT relowner FROM pg_class c "
-													 "JOIN pg_foreign_table ON ftrelid = c.oid WHERE ftserver = $1")))
+	foreach_oid(oid,
+				list_concat(roles, htable_query_oids(serverid, "SELECT DISTINCT relowner FROM pg_class c "
+				"JOIN pg_foreign_table ON ftrelid = c.oid WHERE ftserver = $1")))
 	{
-		if (htable_has_user_mapping(serverid, lfirst_oid(lc)))
-			return lfirst_oid(lc);
+		if (htable_has_user_mapping(serverid, oid))
+			return oid;
 	}
 	return GetUserId();
 }
@@ -87,12 +88,9 @@ htable_backup_group_events(const List *events)
 {
 	HtableBackupSurvey *survey = palloc0_object(HtableBackupSurvey);
 	HtableBackup *last = NULL;
-	const ListCell *lc;
 
-	foreach(lc, events)
+	foreach_ptr(HtableBackupEvent, event, events)
 	{
-		HtableBackupEvent *event = lfirst(lc);
-
 		if (!htable_event_kinds[event->kind].belongs_to_backup)
 			survey->changes = lappend(survey->changes, event);
 		else if (htable_event_kinds[event->kind].begins_backup)
@@ -115,18 +113,13 @@ survey_record(const HtableLogRecord *record, void *arg)
 {
 	HtableBackupSurvey *survey = arg;
 	HtableBackupTable *table;
-	ListCell   *lc;
 
 	if (record->is_damaged)
 		survey->log_fault = "A row of " HTABLE_BACKUP_SCHEMA ".log is damaged, or has the format of another release.";
 	else if (record->table_name == NULL)
 	{
-		foreach(lc, survey->backups)
-		{
-			HtableBackup *backup = lfirst(lc);
-
+		foreach_ptr(HtableBackup, backup, survey->backups)
 			backup->is_in_log |= htable_position_compare(backup->start->position, record->position) == 0;
-		}
 	}
 	else if ((table = htable_backup_table_named(survey->tables, record->cluster, record->table_name)) != NULL &&
 			 htable_position_compare(record->position, table->last_change) > 0)
@@ -140,7 +133,6 @@ htable_backup_survey(Relation base, Snapshot snapshot, int64 max_log_bytes)
 	HtableBackupIdentity identity = htable_identity_read(htable_identity_of_events(events));
 	HtableBackupSurvey *survey = htable_backup_group_events(events);
 	Relation	log;
-	ListCell   *lc;
 
 	survey->has_own_xids = identity.system == GetSystemIdentifier() && identity.database == MyDatabaseId &&
 		identity.relation == RelationGetRelid(base);
@@ -153,8 +145,8 @@ htable_backup_survey(Relation base, Snapshot snapshot, int64 max_log_bytes)
 		htable_log_scan(log, snapshot, true, survey_record, survey);
 	else
 	{
-		foreach(lc, survey->backups)
-			((HtableBackup *) lfirst(lc))->is_in_log = true;
+		foreach_ptr(HtableBackup, backup, survey->backups)
+			backup->is_in_log = true;
 	}
 	table_close(log, NoLock);
 	return survey;
@@ -165,12 +157,8 @@ htable_backup_survey(Relation base, Snapshot snapshot, int64 max_log_bytes)
 const char *
 htable_backup_snapshot_of(const HtableBackup *backup, uint64 cluster, const char *table_name)
 {
-	const ListCell *lc;
-
-	foreach(lc, backup->snapshots)
+	foreach_ptr(const HtableBackupEvent, event, backup->snapshots)
 	{
-		const HtableBackupEvent *event = lfirst(lc);
-
 		if (event->cluster == cluster && strcmp(event->table_name, table_name) == 0)
 			return event->snapshot;
 	}
@@ -182,12 +170,9 @@ static List *
 sources_of(const HtableBackupSurvey *survey, const HtableBackup *backup)
 {
 	List	   *sources = NIL;
-	ListCell   *lc;
 
-	foreach(lc, survey->backups)
+	foreach_ptr(HtableBackup, each, survey->backups)
 	{
-		HtableBackup *each = lfirst(lc);
-
 		if (each == backup || (sources != NIL && each->start->kind == HTABLE_EVENT_MOVE && each->end != NULL))
 			sources = lappend(sources, each);
 	}
@@ -237,12 +222,9 @@ apply_changes(const HtableBackupSurvey *survey, HtableBackupTable *table)
 {
 	const HtableBackupEvent *attempt = NULL;
 	const HtableBackupEvent *gap = NULL;
-	ListCell   *lc;
 
-	foreach(lc, survey->changes)
+	foreach_ptr(const HtableBackupEvent, event, survey->changes)
 	{
-		const HtableBackupEvent *event = lfirst(lc);
-
 		if (htable_position_compare(event->position, table->source->start->position) < 0 ||
 			(event->cluster != 0 && event->cluster != table->cluster) ||
 			(event->table_name != NULL && strcmp(event->table_name, table->name) != 0))
@@ -311,13 +293,10 @@ htable_backup_plan(const HtableBackupSurvey *survey, const HtableBackup *backup)
 	const List *sources = sources_of(survey, backup);
 	const char *doubts = log_fault;
 	int			n = 0;
-	ListCell   *lc;
 
 	Assert(htable_backup_is_complete(backup));
-	foreach(lc, survey->tables)
+	foreach_ptr(HtableBackupTable, table, survey->tables)
 	{
-		HtableBackupTable *table = lfirst(lc);
-
 		plan_table(survey, sources, table);
 		if (table->doubt != NULL && ++n <= MAX_NAMED_TABLES)
 			doubts = doubts != NULL ? psprintf("%s\n%s", doubts, table->doubt) : table->doubt;
@@ -350,13 +329,11 @@ static Datum
 snapshots_to_export(const HtableBackupSurvey *survey, const HtableBackup *backup)
 {
 	ArrayBuildState *names = initArrayResult(TEXTOID, CurrentMemoryContext, false);
-	ListCell   *source;
-	ListCell   *lc;
 
-	foreach(source, backup->is_in_log ? sources_of(survey, backup) : list_make1((void *) backup))
+	foreach_ptr(HtableBackup, item, backup->is_in_log ? sources_of(survey, backup) : list_make1((void *) backup))
 	{
-		foreach(lc, ((HtableBackup *) lfirst(source))->snapshots)
-			accumArrayResult(names, CStringGetTextDatum(((HtableBackupEvent *) lfirst(lc))->snapshot), false, TEXTOID,
+		foreach_ptr(HtableBackupEvent, event, item->snapshots)
+			accumArrayResult(names, CStringGetTextDatum(event->snapshot), false, TEXTOID,
 							 CurrentMemoryContext);
 	}
 	return makeArrayResult(names, CurrentMemoryContext);

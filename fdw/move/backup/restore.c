@@ -45,10 +45,9 @@ static bool
 has_own_identity(const HtableBackupTable *table)
 {
 	bool		found = false;
-	ListCell   *lc;
 
-	foreach(lc, table->relids)
-		found |= htable_backup_is_own(lfirst_oid(lc));
+	foreach_oid(relid, table->relids)
+		found |= htable_backup_is_own(relid);
 	return found;
 }
 
@@ -56,12 +55,8 @@ has_own_identity(const HtableBackupTable *table)
 static void
 refuse_to_replace_live_tables(const List *tables)
 {
-	const ListCell *lc;
-
-	foreach(lc, tables)
+	foreach_ptr(const HtableBackupTable, table, tables)
 	{
-		const HtableBackupTable *table = lfirst(lc);
-
 		if (has_own_identity(table) &&
 			htable_family_attribute(htable_backup_connect(table->serverid), table->name, "", false) != NULL)
 			ereport(ERROR,
@@ -77,10 +72,9 @@ static int
 count_restorable(const List *tables)
 {
 	int			n = 0;
-	const ListCell *lc;
 
-	foreach(lc, tables)
-		n += ((HtableBackupTable *) lfirst(lc))->source != NULL;
+	foreach_ptr(HtableBackupTable, table, tables)
+		n += table->source != NULL;
 	return n;
 }
 
@@ -128,11 +122,10 @@ static void
 refuse_doubts(const HtableBackup *backup, const List *tables, const char *doubts)
 {
 	bool		lacks_snapshot = false;
-	const ListCell *lc;
 
-	foreach(lc, tables)
-		lacks_snapshot |= ((HtableBackupTable *) lfirst(lc))->source == NULL &&
-			((HtableBackupTable *) lfirst(lc))->snapshot != NULL;
+	foreach_ptr(HtableBackupTable, table, tables)
+		lacks_snapshot |= table->source == NULL &&
+			table->snapshot != NULL;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot restore backup \"%s\" exactly", backup->start->backup),
@@ -154,14 +147,11 @@ static const char *
 choose_target(const Restore *restore, const HtableBackupTable *table)
 {
 	char	   *name = pstrdup(qualifier_of(table->name));
-	const ListCell *lc;
 
 	if (restore->name_space == NULL)
 		return table->name;
-	foreach(lc, strchr(table->name, ':') != NULL ? restore->tables : NIL)
+	foreach_ptr(const HtableBackupTable, other, strchr(table->name, ':') != NULL ? restore->tables : NIL)
 	{
-		const HtableBackupTable *other = lfirst(lc);
-
 		if (other != table && other->cluster == table->cluster &&
 			strcmp(qualifier_of(other->name), qualifier_of(table->name)) == 0)
 			*strchr(name = pstrdup(table->name), ':') = '.';
@@ -177,14 +167,13 @@ plan_restore(Restore *restore)
 	const HtableBackup *backup;
 	const char *doubts;
 	Relation	base;
-	ListCell   *lc;
 
 	if (!restore->forces)
 		refuse_to_replace_live_tables(htable_backup_tables(true));
 	if (!htable_backup_base_exists())
 		(void) choose_backup(restore, &(HtableBackupSurvey) {0});
-	foreach(lc, htable_backup_marked_relations())
-		LockRelationOid(lfirst_oid(lc), AccessExclusiveLock);
+	foreach_oid(relation_oid, htable_backup_marked_relations())
+		LockRelationOid(relation_oid, AccessExclusiveLock);
 	base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
 	restore->snapshot = RegisterSnapshot(GetLatestSnapshot());
 	survey = htable_backup_survey(base, restore->snapshot, PG_INT64_MAX);
@@ -195,11 +184,9 @@ plan_restore(Restore *restore)
 	if ((doubts = htable_backup_plan(survey, backup)) != NULL &&
 		(!restore->allows_gaps || (restore->tables != NIL && count_restorable(restore->tables) == 0)))
 		refuse_doubts(backup, restore->tables, doubts);
-	foreach(lc, restore->tables)
+	foreach_ptr(HtableBackupTable, table, restore->tables)
 	{
-		HtableBackupTable *table = lfirst(lc);
-
-		table->number = foreach_current_index(lc);
+		table->number = foreach_current_index(table);
 		if (table->source == NULL)
 			continue;
 		htable_ddl_check_not_system(table->target = choose_target(restore, table));
@@ -218,16 +205,14 @@ static bool
 fence_lost_tables(const List *tables)
 {
 	bool		has_fenced = false;
-	const ListCell *table;
-	ListCell   *lc;
 
-	foreach(table, tables)
+	foreach_ptr(HtableBackupTable, item, tables)
 	{
-		foreach(lc, keeps_name(lfirst(table)) ? ((HtableBackupTable *) lfirst(table))->relids : NIL)
+		foreach_oid(oid, keeps_name(item) ? item->relids : NIL)
 		{
-			if (!htable_backup_is_own(lfirst_oid(lc)))
+			if (!htable_backup_is_own(oid))
 				continue;
-			htable_backup_fence(lfirst_oid(lc));
+			htable_backup_fence(oid);
 			has_fenced = true;
 		}
 	}
@@ -289,10 +274,9 @@ static bool
 has_index_with_id(const List *definitions, const char *id)
 {
 	bool		found = false;
-	const ListCell *lc;
 
-	foreach(lc, definitions)
-		found |= strcmp(((HtableIndexDefinition *) lfirst(lc))->id, id) == 0;
+	foreach_ptr(HtableIndexDefinition, definition, definitions)
+		found |= strcmp(definition->id, id) == 0;
 	return found;
 }
 
@@ -305,13 +289,11 @@ repoint_foreign_table(const Restore *restore, HtableBackupTable *table, Oid reli
 {
 	List	   *definitions = htable_load_index_definitions(relid);
 	const HtableMapping *original = htable_built_indexes(definitions) != NIL ? htable_mapping_make(relid) : NULL;
-	ListCell   *lc;
 
 	htable_migrate_set_option(relid, 0, "table_name",
 							  pg_any_to_server(table->target, (int) strlen(table->target), PG_UTF8));
-	foreach(lc, htable_built_indexes(definitions))
+	foreach_ptr(HtableIndexDefinition, index, htable_built_indexes(definitions))
 	{
-		HtableIndexDefinition *index = lfirst(lc);
 		const char *snapshot = snapshot_of_index(table, original, index);
 
 		index->id = htable_index_id(htable_mapping_make(relid), index,
@@ -331,12 +313,10 @@ repoint_foreign_table(const Restore *restore, HtableBackupTable *table, Oid reli
 static void
 clone_table(const Restore *restore, HtableBackupTable *table)
 {
-	ListCell   *lc;
-
 	htable_ddl_ensure_namespace(htable_backup_connect(table->serverid), table->target);
 	clone_snapshot(table, table->snapshot, table->target);
-	foreach(lc, table->relids)
-		repoint_foreign_table(restore, table, lfirst_oid(lc));
+	foreach_oid(relid, table->relids)
+		repoint_foreign_table(restore, table, relid);
 }
 
 typedef struct RebuiltIndex
@@ -375,26 +355,22 @@ rebuild_index(const HtableBackupTable *table, Oid relid, HtableIndexDefinition *
 static void
 rebuild_indexes(const HtableBackupTable *table)
 {
-	ListCell   *relid;
-	ListCell   *lc;
-
-	foreach(relid, table->source != NULL ? table->relids : NIL)
+	foreach_oid(oid, table->source != NULL ? table->relids : NIL)
 	{
-		foreach(lc, htable_built_indexes(htable_load_index_definitions(lfirst_oid(relid))))
+		foreach_ptr(HtableIndexDefinition, index,
+					htable_built_indexes(htable_load_index_definitions(oid)))
 		{
-			HtableIndexDefinition *index = lfirst(lc);
-
 			if (has_index_with_id(table->cloned_indexes, index->id))
 				continue;
-			if (htable_is_writable(lfirst_oid(relid)))
-				rebuild_index(table, lfirst_oid(relid), index);
+			if (htable_is_writable(oid))
+				rebuild_index(table, oid, index);
 			else
 				ereport(WARNING,
 						(errmsg("index \"%s\" of read-only foreign table \"%s\" is not restored", index->name,
-								get_rel_name(lfirst_oid(relid))),
+								get_rel_name(oid)),
 						 errhint("Make the table updatable, and run REINDEX.")));
 		}
-		htable_find_stale_indexes(lfirst_oid(relid), true);
+		htable_find_stale_indexes(oid, true);
 	}
 }
 
@@ -404,24 +380,21 @@ rebuild_indexes(const HtableBackupTable *table)
 static void
 remove_identities(const List *tables, bool is_copy)
 {
-	const ListCell *table;
-	ListCell   *lc;
-
-	foreach(table, tables)
+	foreach_ptr(HtableBackupTable, item, tables)
 	{
-		foreach(lc, ((HtableBackupTable *) lfirst(table))->relids)
+		foreach_oid(oid, item->relids)
 		{
-			LockRelationOid(lfirst_oid(lc), AccessExclusiveLock);
-			if (((HtableBackupTable *) lfirst(table))->source == NULL && is_copy)
-				htable_backup_fence(lfirst_oid(lc));
+			LockRelationOid(oid, AccessExclusiveLock);
+			if (item->source == NULL && is_copy)
+				htable_backup_fence(oid);
 			else
-				htable_backup_set_identity(lfirst_oid(lc), NULL);
+				htable_backup_set_identity(oid, NULL);
 		}
 	}
-	foreach(lc, htable_backup_marked_relations())
+	foreach_oid(relation_oid, htable_backup_marked_relations())
 	{
-		if (htable_is_copy_of_move(lfirst_oid(lc)))
-			htable_backup_set_identity(lfirst_oid(lc), NULL);
+		if (htable_is_copy_of_move(relation_oid))
+			htable_backup_set_identity(relation_oid, NULL);
 	}
 }
 
@@ -429,12 +402,8 @@ remove_identities(const List *tables, bool is_copy)
 static void
 record_originals(const List *tables, bool is_copy)
 {
-	const ListCell *lc;
-
-	foreach(lc, tables)
+	foreach_ptr(const HtableBackupTable, table, tables)
 	{
-		const HtableBackupTable *table = lfirst(lc);
-
 		if (table->source != NULL ? !keeps_name(table) : is_copy)
 			htable_record_original(table->serverid, table->cluster, table->name, table->target);
 	}
@@ -443,13 +412,12 @@ record_originals(const List *tables, bool is_copy)
 static void
 confine_servers(const char *name_space)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_query_oids(InvalidOid, "SELECT oid FROM pg_foreign_server, pg_options_to_table(srvoptions) "
-								  "WHERE option_name IN ('quorum', 'bootstrap') ORDER BY 1"))
+	foreach_oid(oid,
+				htable_query_oids(InvalidOid, "SELECT oid FROM pg_foreign_server, pg_options_to_table(srvoptions) "
+				"WHERE option_name IN ('quorum', 'bootstrap') ORDER BY 1"))
 	{
-		if (htable_server_uses_our_wrapper(GetForeignServer(lfirst_oid(lc))))
-			htable_record_own_namespace(lfirst_oid(lc), name_space);
+		if (htable_server_uses_our_wrapper(GetForeignServer(oid)))
+			htable_record_own_namespace(oid, name_space);
 	}
 }
 
@@ -457,14 +425,9 @@ static bool
 is_restored(const List *tables, const char *name, bool under_its_name)
 {
 	bool		found = false;
-	const ListCell *lc;
 
-	foreach(lc, tables)
-	{
-		const HtableBackupTable *table = lfirst(lc);
-
+	foreach_ptr(const HtableBackupTable, table, tables)
 		found |= strcmp(table->name, name) == 0 && (under_its_name ? keeps_name(table) : table->source != NULL);
-	}
 	return found;
 }
 
@@ -472,28 +435,22 @@ is_restored(const List *tables, const char *name, bool under_its_name)
 static void
 forget_unsent_commits(const List *tables, bool of_lost_tables)
 {
-	ListCell   *entry;
-	ListCell   *lc;
-
-	foreach(entry, htable_redo_unsent(&(int64) {0}))
+	foreach_ptr(HtableRedoEntry, item, htable_redo_unsent(&(int64) {0}))
 	{
 		bool		is_replayed = true;
 
-		foreach(lc, htable_redo_tables_of(lfirst(entry)))
-			is_replayed &= is_restored(tables, ((HtableRedoTarget *) lfirst(lc))->table_name, of_lost_tables);
+		foreach_ptr(HtableRedoTarget, target, htable_redo_tables_of(item))
+			is_replayed &= is_restored(tables, target->table_name, of_lost_tables);
 		if (is_replayed)
-			(void) htable_redo_forget(((HtableRedoEntry *) lfirst(entry))->head.id);
+			(void) htable_redo_forget(item->head.id);
 	}
 }
 
 static void
 warn_of_doubtful_tables(const List *tables, bool is_copy)
 {
-	const ListCell *lc;
-
-	foreach(lc, tables)
+	foreach_ptr(const HtableBackupTable, table, tables)
 	{
-		const HtableBackupTable *table = lfirst(lc);
 		const char *name = get_rel_name(linitial_oid(table->relids));
 
 		if (table->doubt != NULL)
@@ -512,17 +469,16 @@ warn_of_shared_state(const List *tables)
 	List	   *shared = htable_query_oids(PG_CATALOG_NAMESPACE, "SELECT oid FROM pg_class WHERE relkind = 'f' "
 										   "AND relpersistence <> 't' AND relnamespace <> $1 ORDER BY 1");
 	StringInfo	names = makeStringInfo();
-	const ListCell *lc;
 
-	foreach(lc, tables)
-		shared = list_difference_oid(shared, ((HtableBackupTable *) lfirst(lc))->relids);
-	foreach(lc, shared)
+	foreach_ptr(HtableBackupTable, table, tables)
+		shared = list_difference_oid(shared, table->relids);
+	foreach_oid(oid, shared)
 	{
-		LockRelationOid(lfirst_oid(lc), AccessShareLock);
-		if (htable_has_relation(lfirst_oid(lc)) && htable_mapping_try(lfirst_oid(lc)) != NULL &&
-			htable_is_writable(lfirst_oid(lc)))
-			appendStringInfo(names, ", %s", get_rel_name(lfirst_oid(lc)));
-		UnlockRelationOid(lfirst_oid(lc), AccessShareLock);
+		LockRelationOid(oid, AccessShareLock);
+		if (htable_has_relation(oid) && htable_mapping_try(oid) != NULL &&
+			htable_is_writable(oid))
+			appendStringInfo(names, ", %s", get_rel_name(oid));
+		UnlockRelationOid(oid, AccessShareLock);
 	}
 	if (names->len > 0)
 		ereport(WARNING,
@@ -544,10 +500,10 @@ restore_tables(void *arg)
 
 	htable_progress_begin("cloning snapshots");
 	htable_restore_drop_clones();
-	foreach(lc, restore->tables)
+	foreach_ptr(HtableBackupTable, table, restore->tables)
 	{
-		if (((HtableBackupTable *) lfirst(lc))->source != NULL)
-			clone_table(restore, lfirst(lc));
+		if (table->source != NULL)
+			clone_table(restore, table);
 	}
 	htable_restore_replay(restore->tables, restore->snapshot);
 	htable_progress_begin("building indexes");

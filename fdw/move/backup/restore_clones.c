@@ -55,12 +55,9 @@ own_clones(void)
 {
 	Relation	base = htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock);
 	List	   *clones = NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_backup_events(base, NULL))
+	foreach_ptr(HtableBackupEvent, event, htable_backup_events(base, NULL))
 	{
-		HtableBackupEvent *event = lfirst(lc);
-
 		if (event->kind == HTABLE_EVENT_CLONE &&
 			htable_why_identity_is_fenced(event->identity, RelationGetRelid(base), false) == NULL)
 			clones = lappend(clones, event);
@@ -85,12 +82,9 @@ static bool
 is_leftover(HtableConnection *connection, const List *clones, const char *name, const char *attribute)
 {
 	TimestampTz time = strtoi64(attribute, NULL, 10);
-	const ListCell *lc;
 
-	foreach(lc, clones)
+	foreach_ptr(const HtableBackupEvent, event, clones)
 	{
-		const HtableBackupEvent *event = lfirst(lc);
-
 		if (event->table_name != NULL && strcmp(event->table_name, name) == 0 &&
 			(time == event->logged_at ||
 			 (time < event->logged_at && event == llast(clones) && is_unmarked_clone(connection, event))))
@@ -150,16 +144,13 @@ may_have_existed(const HtableBackupTable *table, const char *name_space)
 static bool
 repeats_failed_restore(const List *tables)
 {
-	const ListCell *table;
-	ListCell   *lc;
-
-	foreach(lc, own_clones())
+	foreach_ptr(HtableBackupEvent, event, own_clones())
 	{
-		const char *name = ((HtableBackupEvent *) lfirst(lc))->table_name;
+		const char *name = event->table_name;
 
-		foreach(table, name != NULL ? tables : NIL)
+		foreach_ptr(HtableBackupTable, item, name != NULL ? tables : NIL)
 		{
-			const char *target = ((HtableBackupTable *) lfirst(table))->target;
+			const char *target = item->target;
 
 			if (target != NULL && strcmp(target, name) == 0)
 				return true;
@@ -175,12 +166,8 @@ repeats_failed_restore(const List *tables)
 void
 htable_restore_warn_of_used_names(const List *tables, const char *name_space)
 {
-	const ListCell *lc;
-
-	foreach(lc, repeats_failed_restore(tables) ? NIL : tables)
+	foreach_ptr(const HtableBackupTable, table, repeats_failed_restore(tables) ? NIL : tables)
 	{
-		const HtableBackupTable *table = lfirst(lc);
-
 		if (table->source == NULL || !may_have_existed(table, name_space))
 			continue;
 		ereport(WARNING,
@@ -197,11 +184,9 @@ void
 htable_restore_drop_clones(void)
 {
 	const List *clones = own_clones();
-	const ListCell *lc;
 
-	foreach(lc, clones)
+	foreach_ptr(const HtableBackupEvent, event, clones)
 	{
-		const HtableBackupEvent *event = lfirst(lc);
 		Oid			serverid = event->table_name != NULL && event->server_name != NULL ?
 			get_foreign_server_oid(event->server_name, true) : InvalidOid;
 		HtableConnection *connection;

@@ -30,14 +30,13 @@
 static void
 lock_indexed_ancestors(Oid relid, LOCKMODE table_mode)
 {
-	ListCell   *lc;
-
 	if (table_mode != AccessExclusiveLock)
 		return;
-	foreach(lc, htable_query_oids(relid, "SELECT indrelid FROM pg_partition_ancestors($1) WITH ORDINALITY "
-								  "JOIN pg_index ON indrelid = relid WHERE indrelid <> $1 "
-								  "AND (indisunique OR NOT indisvalid) ORDER BY ordinality DESC"))
-		LockRelationOid(lfirst_oid(lc), ShareUpdateExclusiveLock);
+	foreach_oid(oid,
+				htable_query_oids(relid, "SELECT indrelid FROM pg_partition_ancestors($1) WITH ORDINALITY "
+				"JOIN pg_index ON indrelid = relid WHERE indrelid <> $1 "
+				"AND (indisunique OR NOT indisvalid) ORDER BY ordinality DESC"))
+		LockRelationOid(oid, ShareUpdateExclusiveLock);
 }
 
 HtableTableMove *
@@ -159,12 +158,11 @@ char *
 htable_move_column_names(Oid relid, List *attnums)
 {
 	StringInfoData names;
-	ListCell   *lc;
 
 	initStringInfo(&names);
-	foreach(lc, attnums)
+	foreach_int(attnum, attnums)
 		appendStringInfo(&names, "%s%s", names.len > 0 ? ", " : "",
-						 quote_identifier(get_attname(relid, lfirst_int(lc), false)));
+						 quote_identifier(get_attname(relid, attnum, false)));
 	return names.data;
 }
 

@@ -262,13 +262,11 @@ create_copy_and_log(MoveCall *call)
 static void
 resume(MoveCall *call)
 {
-	ListCell   *lc;
-
 	check_table(call);
-	foreach(lc, htable_load_index_definitions(call->state.copy))
+	foreach_ptr(HtableIndexDefinition, definition, htable_load_index_definitions(call->state.copy))
 	{
-		if (htable_index_table_creator(call->connection, htable_index_table_name(call->hbase_name, lfirst(lc))) == NULL)
-			htable_index_store(call->state.copy, ((HtableIndexDefinition *) lfirst(lc))->name, NULL);
+		if (htable_index_table_creator(call->connection, htable_index_table_name(call->hbase_name, definition)) == NULL)
+			htable_index_store(call->state.copy, definition->name, NULL);
 	}
 	if (call->state.phase == HTABLE_MOVE_INDEX)
 		htable_drop_unused_indexes_of(call->connection, call->hbase_name);
@@ -364,13 +362,10 @@ static List *
 match_indexes(const MoveCall *call)
 {
 	List	   *built = htable_load_index_definitions(call->state.copy);
-	ListCell   *wanted;
 	ListCell   *lc;
 
-	foreach(wanted, call->move->indexes)
+	foreach_ptr(HtableIndexDefinition, index, call->move->indexes)
 	{
-		HtableIndexDefinition *index = lfirst(wanted);
-
 		foreach(lc, built)
 		{
 			const HtableIndexDefinition *candidate = lfirst(lc);
@@ -391,22 +386,19 @@ follow_indexes(MoveCall *call)
 	MemoryContext caller = MemoryContextSwitchTo(call->results);
 	bool		has_unique = false;
 	List	   *surplus;
-	ListCell   *lc;
 
 	(void) htable_move_keep_indexes(call->move, call->move->key_index);
 	surplus = match_indexes(call);
 	call->missing_indexes = NIL;
-	foreach(lc, call->move->indexes)
+	foreach_ptr(HtableIndexDefinition, index, call->move->indexes)
 	{
-		HtableIndexDefinition *index = lfirst(lc);
-
 		if (index->id == NULL)
 			call->missing_indexes = lappend(call->missing_indexes, index);
 		has_unique |= index->id != NULL && index->is_unique;
 	}
 	MemoryContextSwitchTo(caller);
-	foreach(lc, surplus)
-		htable_index_drop(call->state.copy, ((HtableIndexDefinition *) lfirst(lc))->name, false);
+	foreach_ptr(HtableIndexDefinition, definition, surplus)
+		htable_index_drop(call->state.copy, definition->name, false);
 	return has_unique;
 }
 

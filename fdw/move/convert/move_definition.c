@@ -41,11 +41,10 @@ char *
 htable_move_key_as_sql_array(List *key)
 {
 	StringInfoData array;
-	ListCell   *lc;
 
 	initStringInfo(&array);
-	foreach(lc, key)
-		appendStringInfo(&array, "%s%d", array.len > 0 ? "," : "", lfirst_int(lc));
+	foreach_int(number, key)
+		appendStringInfo(&array, "%s%d", array.len > 0 ? "," : "", number);
 	return psprintf("'{%s}'::int2[]", array.data);
 }
 
@@ -161,17 +160,15 @@ htable_move_restore_storage(const HtableTableMove *move, const char *definition)
 void
 htable_move_set_not_null(const HtableTableMove *move, List *key)
 {
-	ListCell   *lc;
-
-	foreach(lc, key)
+	foreach_int(number, key)
 	{
 		Relation	rel = table_open(move->relid, NoLock);
-		bool		not_null = compat_attribute_not_null(RelationGetDescr(rel), lfirst_int(lc) - 1);
+		bool		not_null = compat_attribute_not_null(RelationGetDescr(rel), number - 1);
 
 		table_close(rel, NoLock);
 		if (!not_null)
 			htable_move_run_sql(move, "ALTER TABLE ONLY %s ALTER %s SET NOT NULL",
-								move->qualified, quote_identifier(get_attname(move->relid, lfirst_int(lc), false)));
+								move->qualified, quote_identifier(get_attname(move->relid, number, false)));
 	}
 }
 

@@ -100,10 +100,10 @@ htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase)
 	ListCell   *lc;
 
 	/* The names in the keys are current only once their tables are locked. */
-	foreach(lc, htable_fkeys_of_table(move->relid))
+	foreach_ptr(HtableForeignKey, key, htable_fkeys_of_table(move->relid))
 	{
-		LockRelationOid(((HtableForeignKey *) lfirst(lc))->from.relid, mode);
-		LockRelationOid(((HtableForeignKey *) lfirst(lc))->to.relid, mode);
+		LockRelationOid(key->from.relid, mode);
+		LockRelationOid(key->to.relid, mode);
 	}
 	foreach(lc, htable_fkeys_of_table(move->relid))
 	{
@@ -112,24 +112,21 @@ htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase)
 		if (!move->only_checks)
 			htable_drop_key(lfirst(lc));
 	}
-	foreach(lc, !moves_to_hbase ? NIL :
-			htable_query_oids(move->relid, "WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint "
-							  "WHERE contype = 'f' AND $1 IN (conrelid, confrelid) UNION SELECT conparentid "
-							  "FROM keys JOIN pg_constraint USING (oid)) SELECT oid FROM keys "
-							  "JOIN pg_constraint USING (oid) WHERE conparentid = 0 ORDER BY conname, oid"))
-		lift_constraint(move, lfirst_oid(lc));
+	foreach_oid(oid,
+				!moves_to_hbase ? NIL :
+				htable_query_oids(move->relid, "WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint "
+				"WHERE contype = 'f' AND $1 IN (conrelid, confrelid) UNION SELECT conparentid "
+				"FROM keys JOIN pg_constraint USING (oid)) SELECT oid FROM keys "
+				"JOIN pg_constraint USING (oid) WHERE conparentid = 0 ORDER BY conname, oid"))
+		lift_constraint(move, oid);
 	list_sort(move->foreign_keys, compare_ids);
 }
 
 void
 htable_move_restore_foreign_keys(const HtableTableMove *move, Oid successor)
 {
-	ListCell   *lc;
-
-	foreach(lc, move->foreign_keys)
+	foreach_ptr(HtableForeignKey, key, move->foreign_keys)
 	{
-		HtableForeignKey *key = lfirst(lc);
-
 		key->from.relid = key->from.relid == move->relid ? successor : key->from.relid;
 		key->to.relid = key->to.relid == move->relid ? successor : key->to.relid;
 		if (get_rel_relkind(key->from.relid) != RELKIND_RELATION || get_rel_relkind(key->to.relid) != RELKIND_RELATION)
@@ -149,11 +146,9 @@ static bool
 can_search_by(const HtableMapping *table, const List *columns)
 {
 	bool		is_found = list_member(columns, makeString(pstrdup(table->keys[0].column->name)));
-	ListCell   *lc;
 
-	foreach(lc, table->own_indexes)
+	foreach_ptr(const HtableIndexDefinition, index, table->own_indexes)
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
 		List	   *plain = list_concat_copy(index->leading, index->columns);
 
 		is_found |= plain != NIL && list_member(columns, makeString(linitial(plain)));
@@ -165,11 +160,9 @@ void
 htable_move_report_foreign_keys(const HtableTableMove *move, const HtableMapping *table)
 {
 	List	   *dependents = NIL;
-	ListCell   *lc;
 
-	foreach(lc, move->foreign_keys)
+	foreach_ptr(const HtableForeignKey, key, move->foreign_keys)
 	{
-		const HtableForeignKey *key = lfirst(lc);
 		bool		refers = htable_fkey_storage(key->from.relid) == move->relid;
 		Oid			other = refers ? key->to.relid : key->from.relid;
 
@@ -181,8 +174,8 @@ htable_move_report_foreign_keys(const HtableTableMove *move, const HtableMapping
 					 errdetail("Each DELETE from table \"%s\" reads the whole HBase table.", get_rel_name(other)),
 					 errhint("Create an index on the referring columns.")));
 	}
-	foreach(lc, dependents)
+	foreach_oid(dependent_oid, dependents)
 		ereport(NOTICE,
-				(errmsg("writes to local table \"%s\" now depend on HBase", get_rel_name(lfirst_oid(lc))),
+				(errmsg("writes to local table \"%s\" now depend on HBase", get_rel_name(dependent_oid)),
 				 errdetail("A foreign key connects it with table \"%s\".", move->relname)));
 }

@@ -61,14 +61,13 @@ htable_move_set_parent_index(Oid indexid, Oid parent_index)
 	Relation	index = index_open(indexid, AccessExclusiveLock);
 	List	   *former = get_partition_ancestors(indexid);
 	Oid			constraint = get_index_constraint(former != NIL ? linitial_oid(former) : parent_index);
-	ListCell   *lc;
 
 	IndexSetParentIndex(index, parent_index);
 	if (OidIsValid(constraint))
 		ConstraintSetParentConstraint(get_index_constraint(indexid), former != NIL ? InvalidOid : constraint,
 									  index->rd_index->indrelid);
-	foreach(lc, index->rd_index->indisunique ? former : NIL)
-		htable_set_partitioned_index_valid(lfirst_oid(lc), false);
+	foreach_oid(oid, index->rd_index->indisunique ? former : NIL)
+		htable_set_partitioned_index_valid(oid, false);
 	index_close(index, NoLock);
 	CommandCounterIncrement();
 }
@@ -130,12 +129,12 @@ htable_move_build_indexes(const HtableTableMove *move)
 	htable_migrate_set_option(move->relid, 0, "exclusive", "true");
 	begin_images(move->relid);
 	/* New names are chosen last, so that they differ from those that the other indexes keep. */
-	foreach(lc, move->indexes)
+	foreach_ptr(HtableIndexDefinition, definition, move->indexes)
 	{
-		if (htable_index_name_is_taken(move->relid, ((HtableIndexDefinition *) lfirst(lc))->name, false))
-			renamed = lappend(renamed, lfirst(lc));
+		if (htable_index_name_is_taken(move->relid, definition->name, false))
+			renamed = lappend(renamed, definition);
 		else
-			build_or_adopt_index(move->relid, lfirst(lc));
+			build_or_adopt_index(move->relid, definition);
 	}
 	foreach(lc, renamed)
 	{
@@ -220,8 +219,8 @@ find_partition_index(const HtableTableMove *move, Oid parent_index)
 												list_concat_copy(wanted->indexParams, wanted->indexIncludingParams));
 
 		/* An index keeps the former names of renamed columns. */
-		for (int i = 0; i < list_length(elements); i++)
-			list_nth_node(IndexElem, elements, i)->indexcolname = NULL;
+		foreach_node(IndexElem, elem, elements)
+			elem->indexcolname = NULL;
 		/* As in ATTACH PARTITION, any constraint will do for a constraint, and also for a plain index. */
 		found->primary = wanted->primary;
 		found->isconstraint &= wanted->isconstraint;

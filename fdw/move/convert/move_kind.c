@@ -31,14 +31,8 @@
 static void
 set_column_options(Oid relid, AttrNumber attnum, List *options, bool removes)
 {
-	ListCell   *lc;
-
-	foreach(lc, options)
-	{
-		DefElem    *option = lfirst_node(DefElem, lc);
-
+	foreach_node(DefElem, option, options)
 		htable_migrate_set_option(relid, attnum, option->defname, removes ? NULL : defGetString(option));
-	}
 }
 
 /* Stores the foreign table's server and options.  CreateForeignTable checks USAGE and validates the table's options. */

@@ -64,9 +64,9 @@ find_columns_for_own_cells(const HtableTableMove *move, const List *attnums)
 	ListCell   *lc;
 
 	initStringInfo(&tests);
-	foreach(lc, attnums)
+	foreach_int(attnum, attnums)
 		appendStringInfo(&tests, "%sCASE WHEN %s THEN %d END", tests.len > 0 ? ", " : "",
-						 own_cell_condition(move, lfirst_int(lc), list_length(attnums)), lfirst_int(lc));
+						 own_cell_condition(move, attnum, list_length(attnums)), attnum);
 	foreach(lc, attnums == NIL ? NIL :
 			htable_move_run_sql(move, "SELECT unnest(array_remove(ARRAY[%s], NULL)) FROM ONLY %s",
 								tests.data, move->qualified))
@@ -84,15 +84,12 @@ bool
 htable_move_key_may_run_out(const HtableTableMove *move, AttrNumber attnum)
 {
 	Oid			type = getBaseType(get_atttype(move->relid, attnum));
-	ListCell   *lc;
 
 	if (type != INT2OID && type != INT4OID)
 		return false;
 	/* A foreign key is lifted for the duration of the call, stored as triggers, or a constraint. */
-	foreach(lc, list_concat(htable_fkeys_of_table(move->relid), move->foreign_keys))
+	foreach_ptr(const HtableForeignKey, key, list_concat(htable_fkeys_of_table(move->relid), move->foreign_keys))
 	{
-		const HtableForeignKey *key = lfirst(lc);
-
 		if (is_in_key_end(&key->from, move->relid, attnum) || is_in_key_end(&key->to, move->relid, attnum))
 			return true;
 	}
@@ -123,22 +120,21 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 	int			element = 1;
 	int			position = 1;
 	const char *widths = "";
-	ListCell   *lc;
 
-	foreach(lc, move->key)
+	foreach_int(number, move->key)
 	{
-		List	  **options = &declaration->column_options[lfirst_int(lc) - 1];
+		List	  **options = &declaration->column_options[number - 1];
 
-		if (htable_move_key_may_run_out(move, lfirst_int(lc)))
+		if (htable_move_key_may_run_out(move, number))
 			*options = htable_move_append_option(htable_move_append_option(*options, "column", ":key"), "length", "8");
 	}
 	attnums = list_difference_int(attnums, find_columns_for_own_cells(move, attnums));
 	for (int is_variable = 0; is_variable <= 1; is_variable++)
 	{
-		foreach(lc, attnums)
+		foreach_int(attnum, attnums)
 		{
-			int			width = htable_width_at_position(get_atttype(move->relid, lfirst_int(lc)));
-			List	  **options = &declaration->column_options[lfirst_int(lc) - 1];
+			int			width = htable_width_at_position(get_atttype(move->relid, attnum));
+			List	  **options = &declaration->column_options[attnum - 1];
 
 			if ((width == 0) != is_variable)
 				continue;

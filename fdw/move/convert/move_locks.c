@@ -171,7 +171,6 @@ find_tables(HtableMoveLocks *locks)
 	Oid			relid = locks->relid;
 	List	   *tables = NIL;
 	List	   *related;
-	ListCell   *lc;
 
 	locks->tables = locks->given != NIL ? locks->given : list_make1_oid(relid);
 	locks->first_readable = list_length(locks->tables);
@@ -188,17 +187,13 @@ find_tables(HtableMoveLocks *locks)
 	tables = list_append_unique_oid(tables, relid);
 	related = htable_query_oids(relid, "SELECT unnest(ARRAY[conrelid, confrelid]) FROM pg_constraint "
 								"WHERE contype = 'f' AND $1 IN (conrelid, confrelid)");
-	foreach(lc, htable_fkeys_of_table(relid))
-	{
-		const HtableForeignKey *key = lfirst(lc);
-
+	foreach_ptr(const HtableForeignKey, key, htable_fkeys_of_table(relid))
 		related = list_concat(related, list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid),
 													  key->to.relid, htable_fkey_storage(key->to.relid)));
-	}
-	foreach(lc, related)
+	foreach_oid(oid, related)
 	{
-		if (!list_member_oid(tables, lfirst_oid(lc)) && htable_table_may_be_dumped(lfirst_oid(lc)))
-			tables = lappend_oid(tables, lfirst_oid(lc));
+		if (!list_member_oid(tables, oid) && htable_table_may_be_dumped(oid))
+			tables = lappend_oid(tables, oid);
 	}
 	locks->first_readable = list_length(tables);
 	locks->tables = list_concat_unique_oid(tables, related);
@@ -457,11 +452,11 @@ wait_for_current_holders(void *arg)
 	const HtableMoveLocks *locks = arg;
 	List	   *tags = NIL;
 
-	for (int i = 0; i < list_length(locks->tables); i++)
+	foreach_oid(table_oid, locks->tables)
 	{
 		LOCKTAG    *tag = palloc_object(LOCKTAG);
 
-		SET_LOCKTAG_RELATION(*tag, MyDatabaseId, list_nth_oid(locks->tables, i));
+		SET_LOCKTAG_RELATION(*tag, MyDatabaseId, table_oid);
 		tags = lappend(tags, tag);
 	}
 	InvalidateCatalogSnapshot();

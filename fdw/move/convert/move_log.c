@@ -249,9 +249,9 @@ make_key_relation(const HtableTableMove *move, HtableFkeyEnd *end)
 	List	   *typmods = NIL;
 	List	   *collations = NIL;
 
-	for (int i = 0; i < list_length(move->key); i++)
+	foreach_int(number, move->key)
 	{
-		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), list_nth_int(move->key, i) - 1);
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), number - 1);
 
 		end->columns = lappend(end->columns, makeString(pstrdup(NameStr(att->attname))));
 		types = lappend_oid(types, att->atttypid);

@@ -247,21 +247,21 @@ char *
 htable_move_keep_indexes(HtableTableMove *move, Oid key_index)
 {
 	char	   *kept = psprintf("%u", key_index);
-	ListCell   *lc;
 
 	move->indexes = NIL;
 	if (move->drops_indexes)
 		return kept;
-	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u "
-									"AND NOT indisprimary AND NOT indisexclusion ORDER BY 1", key_index))
+	foreach_ptr(char, item,
+				htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u "
+				"AND NOT indisprimary AND NOT indisexclusion ORDER BY 1", key_index))
 	{
-		const char *obstacle = htable_move_keep_index(move, atooid(lfirst(lc)));
+		const char *obstacle = htable_move_keep_index(move, atooid(item));
 
 		if (obstacle == NULL)
-			kept = psprintf("%s, %s", kept, (char *) lfirst(lc));
+			kept = psprintf("%s, %s", kept, item);
 		else
 			add_reason_to_refuse_move(move, psprintf("Index %s cannot be built in HBase: %s",
-													 quote_identifier(get_rel_name(atooid(lfirst(lc)))), obstacle));
+													 quote_identifier(get_rel_name(atooid(item))), obstacle));
 	}
 	return kept;
 }
@@ -377,20 +377,18 @@ htable_move_add_column_obstacle(HtableTableMove *move, AttrNumber attnum, char *
 void
 htable_move_find_large_object_columns(HtableTableMove *move)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_move_stored_columns(move->relid))
+	foreach_int(column, htable_move_stored_columns(move->relid))
 	{
-		const char *name = quote_identifier(get_attname(move->relid, lfirst_int(lc), false));
+		const char *name = quote_identifier(get_attname(move->relid, column, false));
 
-		if (getBaseType(get_atttype(move->relid, lfirst_int(lc))) != OIDOID ||
+		if (getBaseType(get_atttype(move->relid, column)) != OIDOID ||
 			htable_move_run_sql(move, "SELECT 1 FROM ONLY %s t JOIN pg_largeobject_metadata l ON l.oid = t.%s LIMIT 1",
 								move->qualified, name) == NIL)
 			continue;
 		add_reason_to_refuse_move(move,
 								  psprintf("Column %s refers to large objects, which vacuumlo would delete.", name));
-		suggest_alter_column(move, lfirst_int(lc), "DROP DEFAULT");
-		suggest_alter_column(move, lfirst_int(lc),
+		suggest_alter_column(move, column, "DROP DEFAULT");
+		suggest_alter_column(move, column,
 							 psprintf("TYPE bytea USING CASE %s WHEN 0 THEN '' ELSE lo_get(%s) END", name, name));
 	}
 }
@@ -506,7 +504,6 @@ find_incompatible_stored_queries(HtableTableMove *move)
 		htable_query_oids(move->relid, with_views)
 	};
 	List	   *rows = find_dependent_node_trees(move, with_views);
-	ListCell   *lc;
 
 	for (int i = 0; i + 2 < list_length(rows); i += 3)
 	{
@@ -517,9 +514,9 @@ find_incompatible_stored_queries(HtableTableMove *move)
 			add_suggested_statements(move, list_make1(list_nth(rows, i + 2)));
 		}
 	}
-	foreach(lc, move->key == NIL ? objects_referencing_whole_row(move) : NIL)
+	foreach_ptr(char, item, move->key == NIL ? objects_referencing_whole_row(move) : NIL)
 		add_reason_to_refuse_move(move, psprintf("It has no primary key, and a key column would change its whole rows, "
-												 "which are used by %s. Give \"key\".", (char *) lfirst(lc)));
+												 "which are used by %s. Give \"key\".", item));
 }
 
 /* ---- mirrors, and the entry points ---- */
@@ -538,12 +535,9 @@ static void
 find_mirror_obstacles(HtableTableMove *move)
 {
 	List	   *tables = htable_query_oids(move->relid, SQL_WITH_PARTITIONED_ANCESTORS "TABLE whole");
-	ListCell   *lc;
 
-	foreach(lc, htable_mirrors_with_both_tables())
+	foreach_ptr(const HtableMirror, mirror, htable_mirrors_with_both_tables())
 	{
-		const HtableMirror *mirror = lfirst(lc);
-
 		if (mirror->foreign == move->relid)
 			add_mirror_obstacle(move, mirror, psprintf("Mirror \"%s\" follows it.", get_rel_name(mirror->local)));
 		if (list_member_oid(tables, mirror->local))
@@ -555,7 +549,6 @@ void
 htable_move_find_obstacles(HtableTableMove *move)
 {
 	Relation	rel = table_open(move->relid, NoLock);
-	ListCell   *lc;
 
 	if (IsSystemRelation(rel))
 		add_reason_to_refuse_move(move, "It is a system catalog.");
@@ -573,13 +566,13 @@ htable_move_find_obstacles(HtableTableMove *move)
 		collect_obstacles_from_query(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname), " SQL_DROP_TRIGGER
 									 " FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
 	/* The move makes key columns NOT NULL, which inheritance children would get too when a dump is restored. */
-	foreach(lc, move->key)
+	foreach_int(number, move->key)
 		collect_obstacles_from_query(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, "
 													"and other tables inherit it.', attname), "
 													SQL_ALTER_TABLE
 													"format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
 													"WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
-													"(SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
+													"(SELECT FROM pg_inherits WHERE inhparent = $1)", number));
 	if (move->obstacles != NIL)
 		caution_about_publications(move);
 	find_unowned_parent_indexes(move);
@@ -629,8 +622,8 @@ htable_move_raise_if_obstacles(const HtableTableMove *move, const char *message)
 	if (move->obstacles == NIL)
 		return;
 	initStringInfo(&detail);
-	foreach(lc, move->obstacles)
-		appendStringInfo(&detail, "%s%s", detail.len > 0 ? "\n" : "", (char *) lfirst(lc));
+	foreach_ptr(char, obstacle, move->obstacles)
+		appendStringInfo(&detail, "%s%s", detail.len > 0 ? "\n" : "", obstacle);
 	initStringInfo(&script);
 	foreach(lc, move->remedies)
 		appendStringInfo(&script, "\n%s;", strVal(lfirst(lc)));

@@ -82,19 +82,18 @@ key_attnums_of_index(const HtableTableMove *move, const char *condition)
 static void
 choose_row_key_columns(HtableTableMove *move, ArrayType *names)
 {
-	ListCell   *lc;
-
 	move->key = names != NULL ? parse_key_argument(move, names) : key_attnums_of_index(move, "indisprimary");
-	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index "
-									"LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
-									"WHERE indrelid = $1 AND " HTABLE_SQL_INDEX_FITS_ROW_KEY
-									"ORDER BY contype, indexrelid::regclass::text"))
+	foreach_ptr(char, item,
+				htable_move_run_sql(move, "SELECT indexrelid FROM pg_index "
+				"LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
+				"WHERE indrelid = $1 AND " HTABLE_SQL_INDEX_FITS_ROW_KEY
+				"ORDER BY contype, indexrelid::regclass::text"))
 	{
-		List	   *columns = key_attnums_of_index(move, psprintf("indexrelid = %s", (char *) lfirst(lc)));
+		List	   *columns = key_attnums_of_index(move, psprintf("indexrelid = %s", item));
 
 		if (list_length(columns) == list_length(move->key) && list_difference_int(move->key, columns) == NIL)
 		{
-			move->key_index = atooid(lfirst(lc));
+			move->key_index = atooid(item);
 			return;
 		}
 	}

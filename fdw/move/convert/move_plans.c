@@ -26,14 +26,10 @@ htable_move_forbid_stale_plans(Oid relid)
 void
 htable_move_reject_stale_plan(const PlannedStmt *plan)
 {
-	ListCell   *lc;
-
 	if (likely(moved_relids == NIL))
 		return;
-	foreach(lc, plan->rtable)
+	foreach_ptr(const RangeTblEntry, entry, plan->rtable)
 	{
-		const RangeTblEntry *entry = lfirst(lc);
-
 		if (entry->rtekind == RTE_RELATION && list_member_oid(moved_relids, entry->relid) &&
 			entry->relkind != get_rel_relkind(entry->relid))
 			ereport(ERROR,

@@ -98,7 +98,6 @@ void
 htable_move_report_behavior_changes(const HtableTableMove *move)
 {
 	const HtableMapping *mapping = htable_mapping_make(move->relid);
-	ListCell   *lc;
 
 	if (move->packs)
 		report_columns_with_own_cells(move, mapping);
@@ -107,8 +106,8 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 		warn_if_key_sorts_differently(move, mapping->keys[i].column);
 		warn_if_key_cannot_widen(move, mapping->keys[i].column);
 	}
-	foreach(lc, htable_move_stored_columns(move->relid))
-		htable_warn_of_object_references(move->relid, lfirst_int(lc));
+	foreach_int(column, htable_move_stored_columns(move->relid))
+		htable_warn_of_object_references(move->relid, column);
 	report_upserts_through_parent(move);
 	htable_move_report_foreign_keys(move, mapping);
 }

@@ -77,17 +77,16 @@ void
 htable_move_store_widths(const HtableTableMove *move, const int32 *widths)
 {
 	Relation	catalog = table_open(StatisticRelationId, RowExclusiveLock);
-	ListCell   *lc;
 
-	foreach(lc, htable_move_stored_columns(move->relid))
+	foreach_int(column, htable_move_stored_columns(move->relid))
 	{
-		HeapTuple	tuple = widths[lfirst_int(lc) - 1] == 0 ? NULL :
-			SearchSysCacheCopy3(STATRELATTINH, ObjectIdGetDatum(move->relid), Int16GetDatum(lfirst_int(lc)),
+		HeapTuple	tuple = widths[column - 1] == 0 ? NULL :
+			SearchSysCacheCopy3(STATRELATTINH, ObjectIdGetDatum(move->relid), Int16GetDatum(column),
 								BoolGetDatum(false));
 
 		if (!HeapTupleIsValid(tuple))
 			continue;
-		((Form_pg_statistic) GETSTRUCT(tuple))->stawidth = widths[lfirst_int(lc) - 1];
+		((Form_pg_statistic) GETSTRUCT(tuple))->stawidth = widths[column - 1];
 		CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	}
 	table_close(catalog, RowExclusiveLock);

@@ -43,10 +43,9 @@ has_keys_besides_row_key(const HtableTableMove *move)
 {
 	bool		found = move->foreign_keys != NIL ||
 		htable_query(move->relid, "SELECT 1 FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid)");
-	ListCell   *lc;
 
-	foreach(lc, move->indexes)
-		found |= ((HtableIndexDefinition *) lfirst(lc))->is_unique;
+	foreach_ptr(HtableIndexDefinition, definition, move->indexes)
+		found |= definition->is_unique;
 	return found;
 }
 

@@ -183,21 +183,20 @@ show_move(ReturnSetInfo *result, const HtableMoveState *state, Oid log)
 Datum
 htable_moves(PG_FUNCTION_ARGS)
 {
-	ListCell   *lc;
-
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(lc, htable_query_oids(PG_CATALOG_NAMESPACE, "SELECT split_part(relname, '_', -1) FROM pg_class "
-								  "WHERE relnamespace = $1 AND relname ~ '^" HTABLE_MOVE_LOG_PREFIX "[0-9]+$' "
-								  "ORDER BY oid"))
+	foreach_oid(oid,
+				htable_query_oids(PG_CATALOG_NAMESPACE, "SELECT split_part(relname, '_', -1) FROM pg_class "
+				"WHERE relnamespace = $1 AND relname ~ '^" HTABLE_MOVE_LOG_PREFIX "[0-9]+$' "
+				"ORDER BY oid"))
 	{
-		Oid			log = htable_move_log_of(lfirst_oid(lc));
+		Oid			log = htable_move_log_of(oid);
 		HtableMoveState state;
 
-		if (!OidIsValid(log) || !(has_privs_of_role(GetUserId(), htable_owner_of_relation(lfirst_oid(lc))) ||
+		if (!OidIsValid(log) || !(has_privs_of_role(GetUserId(), htable_owner_of_relation(oid)) ||
 								  has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS)))
 			continue;
 		LockRelationOid(log, AccessShareLock);
-		if (htable_move_log_of(lfirst_oid(lc)) == log && htable_move_load_state(lfirst_oid(lc), &state))
+		if (htable_move_log_of(oid) == log && htable_move_load_state(oid, &state))
 			show_move((ReturnSetInfo *) fcinfo->resultinfo, &state, log);
 		UnlockRelationOid(log, AccessShareLock);
 	}

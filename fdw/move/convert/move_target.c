@@ -98,17 +98,15 @@ has_prefix(const char *text, const char *prefix)
 static bool
 is_left_by_failed_move(const char *mark, const char *hbase_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, attempts)
+	foreach_ptr(MoveAttempt, attempt, attempts)
 	{
-		if (strcmp(mark, psprintf(MOVE_STATE_LOADING " %s", ((MoveAttempt *) lfirst(lc))->identity)) == 0)
+		if (strcmp(mark, psprintf(MOVE_STATE_LOADING " %s", attempt->identity)) == 0)
 			return false;
 	}
-	foreach(lc, uncommitted_marks)
+	foreach_ptr(char, item, uncommitted_marks)
 	{
-		if (strcmp(mark, psprintf(MOVE_STATE_COMPLETE " %s", (char *) lfirst(lc))) == 0)
-			return has_prefix(lfirst(lc), psprintf("%s ", htable_mover_identity(hbase_name)));
+		if (strcmp(mark, psprintf(MOVE_STATE_COMPLETE " %s", item)) == 0)
+			return has_prefix(item, psprintf("%s ", htable_mover_identity(hbase_name)));
 	}
 	return has_prefix(mark, psprintf(MOVE_STATE_LOADING " %s ", htable_mover_identity(hbase_name)));
 }
@@ -176,12 +174,8 @@ htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMo
 bool
 htable_move_is_uncommitted(Oid relid, const char *hbase_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, attempts)
+	foreach_ptr(const MoveAttempt, attempt, attempts)
 	{
-		const MoveAttempt *attempt = lfirst(lc);
-
 		if (attempt->relid == relid && strcmp(attempt->hbase_name, hbase_name) == 0 &&
 			attempt->subtransaction >= GetCurrentSubTransactionId())
 			return true;
@@ -196,12 +190,11 @@ static bool
 relation_still_uses_hbase_table(const MoveAttempt *attempt)
 {
 	const MoveAttempt *last = NULL;
-	ListCell   *lc;
 
-	foreach(lc, attempts)
+	foreach_ptr(MoveAttempt, item, attempts)
 	{
-		if (((MoveAttempt *) lfirst(lc))->relid == attempt->relid)
-			last = lfirst(lc);
+		if (item->relid == attempt->relid)
+			last = item;
 	}
 	return last == attempt && get_rel_relkind(attempt->relid) == RELKIND_FOREIGN_TABLE;
 }
@@ -256,11 +249,9 @@ htable_move_mark_tables_complete(void)
 void
 htable_move_at_transaction_end(bool committed)
 {
-	ListCell   *lc;
-
-	foreach(lc, attempts)
+	foreach_ptr(MoveAttempt, attempt, attempts)
 	{
-		if (committed && ((MoveAttempt *) lfirst(lc))->marking_complete)
+		if (committed && attempt->marking_complete)
 		{
 			pfree(llast(uncommitted_marks));
 			uncommitted_marks = list_delete_last(uncommitted_marks);

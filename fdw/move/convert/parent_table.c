@@ -58,12 +58,9 @@ static void
 show_indexes_on_parent(const HtableTableMove *move)
 {
 	int			level = htable_use_index_literals();
-	ListCell   *lc;
 
-	foreach(lc, htable_load_index_definitions(move->relid))
+	foreach_ptr(const HtableIndexDefinition, index, htable_load_index_definitions(move->relid))
 	{
-		const HtableIndexDefinition *index = lfirst(lc);
-
 		if (index->is_unique || index->is_invalid)
 			continue;
 		htable_refuse_stale_index(move->relid, index);

@@ -149,12 +149,10 @@ match_all_pushable_aggregates(List *aggregates, Index relid, const HtableMapping
 {
 	int		   *asked = palloc0(sizeof(int) * (mapping->natts + 1));
 	List	   *matched = NIL;
-	ListCell   *lc;
 
 	*passes = 0;
-	foreach(lc, aggregates)
+	foreach_ptr(Node, node, aggregates)
 	{
-		Node	   *node = lfirst(lc);
 		HtableAggregateKind kind;
 		int			attnum;
 
@@ -249,12 +247,9 @@ copy_cheapest_local_agg_path(const RelOptInfo *output)
 {
 	const Path *cheapest = NULL;
 	AggPath    *copy;
-	ListCell   *lc;
 
-	foreach(lc, output->pathlist)
+	foreach_ptr(const Path, path, output->pathlist)
 	{
-		const Path *path = lfirst(lc);
-
 		if (IsA(path, AggPath) && (cheapest == NULL || path->total_cost < cheapest->total_cost))
 			cheapest = path;
 	}

@@ -77,12 +77,12 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 	ListCell   *lc;
 
 	target->operation = intVal(linitial(planned));
-	foreach(lc, (List *) lsecond(planned))
-		target->compared = bms_add_member(target->compared, lfirst_int(lc));
-	foreach(lc, (List *) lthird(planned))
-		target->written = bms_add_member(target->written, lfirst_int(lc));
-	foreach(lc, (List *) list_nth(planned, 4))
-		target->read = bms_add_member(target->read, lfirst_int(lc));
+	foreach_int(number, (List *) lsecond(planned))
+		target->compared = bms_add_member(target->compared, number);
+	foreach_int(number, (List *) lthird(planned))
+		target->written = bms_add_member(target->written, number);
+	foreach_int(number, (List *) list_nth(planned, 4))
+		target->read = bms_add_member(target->read, number);
 	foreach(lc, members)
 		capacity += list_length(lfirst(lc));
 	target->cells = palloc(sizeof(HtableTargetCell) * capacity);
@@ -99,12 +99,8 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 		{
 			mapping->marker_family, mapping->marker_qualifier, NULL, false, true
 		};
-	foreach(lc, target->operation == CMD_UPDATE ? mapping->dropped_cells : NIL)
-	{
-		const rc_column *dropped = lfirst(lc);
-
+	foreach_ptr(const rc_column, dropped, target->operation == CMD_UPDATE ? mapping->dropped_cells : NIL)
 		target->cells[target->ncells++] = (HtableTargetCell) {dropped->family, dropped->qualifier, NULL, false, true};
-	}
 	merge_duplicate_cells(target);
 	return target;
 }

@@ -23,12 +23,8 @@ htable_check_unit_of_cell_timestamp(HtableDecoder *decoder, int64 ms)
 void
 htable_check_units_of_values(HtableDecoder *decoder, const TupleTableSlot *slot)
 {
-	ListCell   *lc;
-
-	foreach(lc, decoder->unix_times)
+	foreach_ptr(const HtableColumn, column, decoder->unix_times)
 	{
-		const HtableColumn *column = lfirst(lc);
-
 		if (!slot->tts_isnull[column->attnum - 1] &&
 			htable_value_suggests_finer_unit(column->codec, slot->tts_values[column->attnum - 1]))
 			decoder->misread_time = (HtableMisreadTime) {column->attnum};

@@ -90,10 +90,8 @@ add_outer_scans(List *scans, PlanState *node)
 static void
 set_trial_of_scans(const AdaptiveState *state, HtableTrial *trial)
 {
-	ListCell   *lc;
-
-	foreach(lc, state->scans)
-		((HtableScanDesc *) lfirst(lc))->trial = trial;
+	foreach_ptr(HtableScanDesc, desc, state->scans)
+		desc->trial = trial;
 }
 
 static int

@@ -115,11 +115,9 @@ static double
 rows_of_largest_lookup(PlannerInfo *root, const Path *scan)
 {
 	Selectivity least = INFINITY;
-	ListCell   *lc;
 
-	foreach(lc, scan->param_info->ppi_clauses)
+	foreach_ptr(const RestrictInfo, clause, scan->param_info->ppi_clauses)
 	{
-		const RestrictInfo *clause = lfirst(lc);
 		Selectivity most_common;
 
 		if (clause->mergeopfamilies == NIL)

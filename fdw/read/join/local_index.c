@@ -35,22 +35,17 @@ static const PlannerInfo *examined_root = NULL;
 static bool
 query_has_htable(const Query *query, bool is_exact)
 {
-	ListCell   *lc;
-	ListCell   *table;
-
-	foreach(lc, query != NULL ? query->rtable : NIL)
+	foreach_ptr(const RangeTblEntry, entry, query != NULL ? query->rtable : NIL)
 	{
-		const RangeTblEntry *entry = lfirst(lc);
-
 		if (entry->rtekind == RTE_SUBQUERY && query_has_htable(entry->subquery, is_exact))
 			return true;
 		if (entry->rtekind != RTE_RELATION || (entry->relkind != RELKIND_FOREIGN_TABLE && !entry->inh))
 			continue;
 		if (!is_exact)
 			return true;
-		foreach(table, entry->inh ? find_all_inheritors(entry->relid, NoLock, NULL) : list_make1_oid(entry->relid))
+		foreach_oid(oid, entry->inh ? find_all_inheritors(entry->relid, NoLock, NULL) : list_make1_oid(entry->relid))
 		{
-			if (htable_has_relation(lfirst_oid(table)))
+			if (htable_has_relation(oid))
 				return true;
 		}
 	}
@@ -71,7 +66,6 @@ static bool
 statement_has_htable(const PlannerInfo *root, bool is_exact)
 {
 	static bool found;
-	ListCell   *lc;
 
 	Assert(root != NULL);
 	if (root == examined_root)
@@ -80,8 +74,8 @@ statement_has_htable(const PlannerInfo *root, bool is_exact)
 	found = false;
 	for (const PlannerInfo *level = root; level != NULL && !found; level = level->parent_root)
 		found = query_has_htable(level->parse, is_exact);
-	foreach(lc, root->glob->subroots)
-		found = found || query_has_htable(lfirst_node(PlannerInfo, lc)->parse, is_exact);
+	foreach_node(PlannerInfo, info, root->glob->subroots)
+		found = found || query_has_htable(info->parse, is_exact);
 	if (found && !is_exact)
 		return true;
 	htable_at_reset(root->planner_cxt, forget_examined_root, NULL);
@@ -210,8 +204,8 @@ adapt_index_path(PlannerInfo *root, IndexPath *path, IndexOptInfo *index)
 		bool		differs = path->indexinfo->indexcollations[clause->indexcol] != own;
 
 		/* A comparison of rows may go on into a column with another collation. */
-		for (int i = 0; i < list_length(clause->indexcols); i++)
-			differs |= bms_is_member(list_nth_int(clause->indexcols, i), unordered);
+		foreach_int(indexcol, clause->indexcols)
+			differs |= bms_is_member(indexcol, unordered);
 		if (differs && (clause = equality_in_collation(root, clause, own)) == NULL)
 		{
 			has_filter = bms_add_member(has_filter, lfirst_node(IndexClause, lc)->indexcol);

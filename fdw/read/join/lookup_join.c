@@ -143,12 +143,8 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, Path *found, bool p
 static void
 add_lookup_joins_per_outer_path(const JoinArguments *join, Path *inner, List *outers, bool partial)
 {
-	ListCell   *lc;
-
-	foreach(lc, outers)
+	foreach_ptr(Path, outer, outers)
 	{
-		Path	   *outer = lfirst(lc);
-
 		if (outer->param_info == NULL && bms_is_subset(PATH_REQ_OUTER(inner), outer->parent->relids))
 			add_lookup_join_path(join, outer, inner, partial);
 	}

@@ -111,11 +111,8 @@ wrap_in_append(Path *scan)
 static void
 replace_row_identity_vars(PlannerInfo *root, CustomScan *scan)
 {
-	ListCell   *lc;
-
-	foreach(lc, scan->custom_scan_tlist)
+	foreach_ptr(TargetEntry, input, scan->custom_scan_tlist)
 	{
-		TargetEntry *input = lfirst(lc);
 		TargetEntry *output;
 		Var		   *shown;
 

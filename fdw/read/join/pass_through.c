@@ -79,12 +79,8 @@ htable_project_scan_slot(CustomScanState *node)
 void
 htable_rescan_children(CustomScanState *node)
 {
-	ListCell   *lc;
-
-	foreach(lc, node->custom_ps)
+	foreach_ptr(PlanState, child, node->custom_ps)
 	{
-		PlanState  *child = lfirst(lc);
-
 		if (node->ss.ps.chgParam != NULL)
 			UpdateChangedParamSet(child, node->ss.ps.chgParam);
 		if (child->chgParam == NULL)

@@ -28,11 +28,9 @@ static List *
 conflict_target_elements(const OnConflictExpr *conflict, Oid relid)
 {
 	List	   *names = NIL;
-	ListCell   *lc;
 
-	foreach(lc, conflict->arbiterElems)
+	foreach_node(InferenceElem, element, conflict->arbiterElems)
 	{
-		const InferenceElem *element = lfirst_node(InferenceElem, lc);
 		const Var  *column = (const Var *) element->expr;
 
 		if (OidIsValid(element->inferopclass) ||
@@ -85,15 +83,10 @@ static List *
 name_plain_columns(List *elements, const List *inputs)
 {
 	List	   *named = NIL;
-	ListCell   *lc;
 
-	foreach(lc, elements)
-	{
-		Param	   *input = lfirst(lc);
-
+	foreach_ptr(Param, input, elements)
 		named = lappend(named, IsA(input, Param) && input->paramid <= list_length(inputs) ?
 						(Node *) makeString(list_nth(inputs, input->paramid - 1)) : (Node *) input);
-	}
 	return named;
 }
 
@@ -171,12 +164,11 @@ static List *
 names_of_matching_indexes(const HtableUniqueKey *key, const ConflictTarget *target)
 {
 	List	   *names = NIL;
-	ListCell   *lc;
 
-	foreach(lc, own_indexes_of(key))
+	foreach_ptr(HtableIndexDefinition, definition, own_indexes_of(key))
 	{
-		if (matches_index(target, key->only_table, lfirst(lc)))
-			names = lappend(names, pstrdup(((HtableIndexDefinition *) lfirst(lc))->name));
+		if (matches_index(target, key->only_table, definition))
+			names = lappend(names, pstrdup(definition->name));
 	}
 	return names;
 }
@@ -185,12 +177,9 @@ List *
 htable_conflict_target_indexes(const ModifyTable *plan)
 {
 	List	   *names = NIL;
-	ListCell   *lc;
 
-	foreach(lc, plan->exclRelTlist)
+	foreach_ptr(const TargetEntry, entry, plan->exclRelTlist)
 	{
-		const TargetEntry *entry = lfirst(lc);
-
 		/* Before version 16, a plan that is written and read again loses its empty strings. */
 		if (entry->resjunk && IsA(entry->expr, Const) && exprType((Node *) entry->expr) == BOOLOID)
 			names = lappend(names, entry->resname != NULL ? entry->resname : "");
@@ -246,13 +235,12 @@ has_invalid_partitioned_index(Oid relid)
 	Relation	rel = table_open(relid, NoLock);
 	List	   *indexes = rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? RelationGetIndexList(rel) : NIL;
 	bool		found = false;
-	ListCell   *lc;
 
 	/* PostgreSQL would take these locks later, and might only then learn of a move. */
-	foreach(lc, indexes)
-		LockRelationOid(lfirst_oid(lc), RowExclusiveLock);
-	foreach(lc, indexes)
-		found |= !get_index_isvalid(lfirst_oid(lc));
+	foreach_oid(index_oid, indexes)
+		LockRelationOid(index_oid, RowExclusiveLock);
+	foreach_oid(index_oid, indexes)
+		found |= !get_index_isvalid(index_oid);
 	table_close(rel, NoLock);
 	return found;
 }
@@ -318,11 +306,8 @@ static dlist_head arbitrated_tables = DLIST_STATIC_INIT(arbitrated_tables);
 void
 htable_note_partitioned_arbiters(EState *estate)
 {
-	ListCell   *lc;
-
-	foreach(lc, estate->es_opened_result_relations)
+	foreach_ptr(ResultRelInfo, target, estate->es_opened_result_relations)
 	{
-		ResultRelInfo *target = lfirst(lc);
 		Relation	rel = target->ri_RelationDesc;
 
 		if (target->ri_onConflictArbiterIndexes != NIL && rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
@@ -334,11 +319,9 @@ htable_note_partitioned_arbiters(EState *estate)
 void
 htable_refuse_outdated_arbiter(Oid partition)
 {
-	ListCell   *lc;
-
-	foreach(lc, dlist_is_empty(&arbitrated_tables) ? NIL : get_partition_ancestors(partition))
+	foreach_oid(oid, dlist_is_empty(&arbitrated_tables) ? NIL : get_partition_ancestors(partition))
 	{
-		if (htable_registry_find(&arbitrated_tables, (void *) (uintptr_t) lfirst_oid(lc)) != NULL)
+		if (htable_registry_find(&arbitrated_tables, (void *) (uintptr_t) oid) != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					 errmsg("partition \"%s\" was moved to HBase while the statement ran", get_rel_name(partition)),

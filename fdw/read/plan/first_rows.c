@@ -165,12 +165,9 @@ rows_for_window(PlannerInfo *root, RelOptInfo *rel, HtableFirstRows *rows)
 	List	   *tlist = root->processed_tlist;
 	Node	   *count = NULL;
 	bool		needs_ties = false;
-	ListCell   *lc;
 
-	foreach(lc, find_window_functions((Node *) tlist, 1)->windowFuncs[1])
+	foreach_ptr(const WindowFunc, function, find_window_functions((Node *) tlist, 1)->windowFuncs[1])
 	{
-		const WindowFunc *function = lfirst(lc);
-
 		if (function->winfnoid != F_ROW_NUMBER && function->winfnoid != F_RANK_ && function->winfnoid != F_DENSE_RANK_)
 			return false;
 		if (count != NULL || function->winfnoid == F_DENSE_RANK_)

@@ -22,12 +22,9 @@ bool
 htable_may_merge_by_query_order(PlannerInfo *root, RelOptInfo *rel)
 {
 	EquivalenceClass *ec = linitial_node(PathKey, root->sort_pathkeys)->pk_eclass;
-	ListCell   *lc;
 
-	foreach(lc, rel->joininfo)
+	foreach_ptr(RestrictInfo, rinfo, rel->joininfo)
 	{
-		RestrictInfo *rinfo = lfirst(lc);
-
 		if (rinfo->mergeopfamilies == NIL)
 			continue;
 		update_mergeclause_eclasses(root, rinfo);
@@ -42,11 +39,9 @@ static List *
 describe_sort_key(RelOptInfo *rel, PathKey *pathkey)
 {
 	int			strategy = compat_pathkey_is_ascending(pathkey) ? BTLessStrategyNumber : BTGreaterStrategyNumber;
-	ListCell   *lc;
 
-	foreach(lc, compat_eclass_members(pathkey->pk_eclass, rel))
+	foreach_ptr(const EquivalenceMember, member, compat_eclass_members(pathkey->pk_eclass, rel))
 	{
-		const EquivalenceMember *member = lfirst(lc);
 		const Var  *var = (Var *) htable_strip_relabels((Node *) member->em_expr);
 		Oid			type = member->em_datatype;
 

@@ -90,10 +90,9 @@ estimate_matching_index_entries(PlannerInfo *root, RelOptInfo *rel, List *rinfos
 {
 	double		part = htable_selectivity_of_core(root, rel, rinfos);
 	bool		has_list = false;
-	ListCell   *lc;
 
-	foreach(lc, rinfos)
-		has_list = has_list || IsA(lfirst_node(RestrictInfo, lc)->clause, ScalarArrayOpExpr);
+	foreach_node(RestrictInfo, rinfo, rinfos)
+		has_list = has_list || IsA(rinfo->clause, ScalarArrayOpExpr);
 	/* Do not cap the estimate for an open range, a boolean or IS NOT NULL, which are not selective. */
 	if (((HtableRelInfo *) rel->fdw_private)->analyzed || (part >= DEFAULT_INEQ_SEL && !has_list))
 		return clamp_row_est(part * rel->tuples);
@@ -194,13 +193,12 @@ match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *
 	List	   *all = list_concat_copy(own, other_clauses);
 	List	   *without_lists = list_copy(own);
 	HtableIndexUse *best;
-	ListCell   *lc;
 
 	/* A list of values is evaluated again for each arm, so it is added only where it can fix another column. */
-	foreach(lc, other_clauses)
+	foreach_node(RestrictInfo, rinfo, other_clauses)
 	{
-		if (IsA(lfirst_node(RestrictInfo, lc)->clause, OpExpr))
-			without_lists = lappend(without_lists, lfirst(lc));
+		if (IsA(rinfo->clause, OpExpr))
+			without_lists = lappend(without_lists, rinfo);
 	}
 	best = match_clauses_to_index(root, rel, row_key, info->mapping->nkeys > 1 ? all : without_lists);
 	if (best->classified->keys > 0 && best->classified->computed == NIL)
@@ -209,9 +207,8 @@ match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *
 		return best;
 	}
 	best = NULL;
-	foreach(lc, info->indexes)
+	foreach_ptr(const HtableIndex, index, info->indexes)
 	{
-		const HtableIndex *index = lfirst(lc);
 		HtableIndexUse *use = index->definition == NULL ? NULL :
 			match_clauses_to_index(root, rel, index, index->nplain > 1 ? all : without_lists);
 

@@ -144,14 +144,10 @@ reads_page(PlannerInfo *root, const LimitPath *limit)
 void
 htable_price_pages(PlannerInfo *root, RelOptInfo *final)
 {
-	ListCell   *lc;
-
 	if (root->parent_root != NULL)
 		return;
-	foreach(lc, final->pathlist)
+	foreach_ptr(LimitPath, limit, final->pathlist)
 	{
-		LimitPath  *limit = lfirst(lc);
-
 		if (IsA(limit, LimitPath) && (is_unknown(root, limit->limitCount) || is_unknown(root, limit->limitOffset)) &&
 			reads_page(root, limit))
 			limit->path.total_cost = limit->path.startup_cost = limit->subpath->startup_cost;

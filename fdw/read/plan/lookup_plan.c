@@ -45,13 +45,11 @@ htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptInfo *rel, con
 static bool
 adjust_vars_to_outer_tlist(Node *node, void *tlist)
 {
-	ListCell   *lc;
-
 	if (node == NULL)
 		return false;
-	foreach(lc, (List *) tlist)
+	foreach_node(TargetEntry, tle, (List *) tlist)
 	{
-		if (compat_copy_nulling_rels(node, (Node *) lfirst_node(TargetEntry, lc)->expr))
+		if (compat_copy_nulling_rels(node, (Node *) tle->expr))
 			return false;
 	}
 	return expression_tree_walker(node, adjust_vars_to_outer_tlist, tlist);
@@ -86,12 +84,8 @@ htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, boo
 static bool
 is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel)
 {
-	ListCell   *lc;
-
-	foreach(lc, root->join_info_list)
+	foreach_ptr(const SpecialJoinInfo, join, root->join_info_list)
 	{
-		const SpecialJoinInfo *join = lfirst(lc);
-
 		if ((join->jointype == JOIN_SEMI || join->jointype == JOIN_ANTI) &&
 			bms_equal(join->syn_righthand, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids))
 			return true;

@@ -140,12 +140,8 @@ merge_joins_on_row_key(HtableMergeAsUpsert *merge)
 static bool
 find_insert_and_update_actions(HtableMergeAsUpsert *merge)
 {
-	const ListCell *lc;
-
-	foreach(lc, merge->query->mergeActionList)
+	foreach_node(MergeAction, action, merge->query->mergeActionList)
 	{
-		const MergeAction *action = lfirst_node(MergeAction, lc);
-
 		if (action->commandType == CMD_INSERT && action->qual == NULL)
 			merge->insert = action;
 		else if (action->commandType == CMD_UPDATE && compat_is_when_matched_action(action))
@@ -173,11 +169,8 @@ merge_scans_same_tables_as_insert(const RangeTblEntry *target)
 static bool
 cte_writes_target(const HtableMergeAsUpsert *merge)
 {
-	const ListCell *lc;
-
-	foreach(lc, merge->query->cteList)
+	foreach_node(CommonTableExpr, cte, merge->query->cteList)
 	{
-		const CommonTableExpr *cte = lfirst_node(CommonTableExpr, lc);
 		const Query *part = castNode(Query, cte->ctequery);
 		Oid			written;
 

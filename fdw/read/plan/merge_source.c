@@ -148,11 +148,10 @@ static List *
 make_pass_through_tlist(const List *targets)
 {
 	List	   *result = NIL;
-	const ListCell *lc;
 
-	foreach(lc, targets)
+	foreach_node(TargetEntry, tle, targets)
 	{
-		TargetEntry *entry = flatCopyTargetEntry(lfirst_node(TargetEntry, lc));
+		TargetEntry *entry = flatCopyTargetEntry(tle);
 
 		if (!IsA(entry->expr, Const))
 			entry->expr = (Expr *) makeVarFromTargetEntry(OUTER_VAR, entry);

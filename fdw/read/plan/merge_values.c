@@ -218,11 +218,8 @@ replace_inputs_by_outer_vars(Node *node, void *context)
 const char *
 htable_merge_defer_values(HtableMergeAsUpsert *merge)
 {
-	const ListCell *lc;
-
-	foreach(lc, merge->insert->targetList)
+	foreach_node(TargetEntry, entry, merge->insert->targetList)
 	{
-		TargetEntry *entry = lfirst_node(TargetEntry, lc);
 		Node	   *value = (Node *) entry->expr;
 		char	   *name;
 
@@ -277,11 +274,9 @@ static Node *
 find_excluded_column_for_expr(UpdateTranslation *translation, Node *node)
 {
 	Node	   *found = NULL;
-	const ListCell *lc;
 
-	foreach(lc, translation->merge->insert->targetList)
+	foreach_node(TargetEntry, entry, translation->merge->insert->targetList)
 	{
-		const TargetEntry *entry = lfirst_node(TargetEntry, lc);
 		bool		is_cast = IsA(node, Var) && equal(strip_implicit_coercions((Node *) entry->expr), node);
 		Oid			type = exprType((Node *) entry->expr);
 		Node	   *column = NULL;
@@ -360,12 +355,11 @@ const char *
 htable_merge_translate_update(HtableMergeAsUpsert *merge)
 {
 	UpdateTranslation translation = {.merge = merge};
-	const ListCell *lc;
 
 	merge->where = replace_source_by_excluded(merge->update->qual, &translation);
 	translation.runs_for_updated_rows_only = true;
-	foreach(lc, merge->update->targetList)
-		merge->set = lappend(merge->set, translate_update_set_entry(&translation, lfirst_node(TargetEntry, lc)));
+	foreach_node(TargetEntry, tle, merge->update->targetList)
+		merge->set = lappend(merge->set, translate_update_set_entry(&translation, tle));
 	if (merge->where == NULL)
 		merge->needed = bms_add_members(merge->needed, merge->assigned);
 	return !translation.has_missing_value ? NULL :

@@ -76,7 +76,6 @@ static bool
 query_only_outputs_ctid(PlannerInfo *root, Index named)
 {
 	RelOptInfo *rel = find_base_rel(root, named);
-	ListCell   *lc;
 
 	/* attr_needed must have only "relation 0", which stands for the query's target list */
 	if (root->query_level != 1 || root->parse->commandType != CMD_SELECT ||
@@ -84,9 +83,8 @@ query_only_outputs_ctid(PlannerInfo *root, Index named)
 		!bms_equal(rel->attr_needed[SelfItemPointerAttributeNumber - rel->min_attr],
 				   bms_make_singleton(0)))
 		return false;
-	foreach(lc, root->processed_tlist)
+	foreach_node(TargetEntry, tle, root->processed_tlist)
 	{
-		TargetEntry *tle = lfirst_node(TargetEntry, lc);
 		Bitmapset  *offsets = NULL;
 
 		pull_varattnos((Node *) tle->expr, named, &offsets);
@@ -103,10 +101,9 @@ htable_syscolumns_check(PlannerInfo *root, RelOptInfo *rel, const HtableMapping 
 	Index		named = htable_top_parent_rti(root, rel->relid);
 	Bitmapset  *tested = NULL;
 	Bitmapset  *wanted = NULL;
-	ListCell   *lc;
 
-	foreach(lc, rel->baserestrictinfo)
-		pull_varattnos((Node *) lfirst_node(RestrictInfo, lc)->clause, rel->relid, &tested);
+	foreach_node(RestrictInfo, rinfo, rel->baserestrictinfo)
+		pull_varattnos((Node *) rinfo->clause, rel->relid, &tested);
 	htable_syscolumns_refuse(tested, mapping);
 	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &wanted);
 	if (bms_is_member(CTID_VARATTNO_BIT, wanted) &&

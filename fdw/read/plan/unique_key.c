@@ -287,7 +287,6 @@ describe_key(Oid relid, bool allows_local, bool is_of_cells)
 	PartitionHierarchy hierarchy = {allows_local};
 	HtableUniqueKey *key;
 	bool		same_key = true;
-	ListCell   *lc;
 
 	if ((!allows_local && first_partition_is_local(relid)) || !collect_partition_hierarchy(relid, &hierarchy))
 		return NULL;
@@ -296,33 +295,33 @@ describe_key(Oid relid, bool allows_local, bool is_of_cells)
 	key->relids = list_concat(list_concat_copy(hierarchy.parents, hierarchy.leaves), hierarchy.local_leaves);
 	key->only_table = list_length(hierarchy.leaves) == 1 && hierarchy.local_leaves == NIL ?
 		linitial_oid(hierarchy.leaves) : InvalidOid;
-	foreach(lc, hierarchy.leaves)
+	foreach_oid(leave_oid, hierarchy.leaves)
 	{
-		Relation	leaf = try_relation_open(lfirst_oid(lc), AccessShareLock);
+		Relation	leaf = try_relation_open(leave_oid, AccessShareLock);
 
 		if (leaf == NULL)
 			continue;
 		/* It may have been moved back during the wait for its lock. */
 		if (leaf->rd_rel->relkind == RELKIND_RELATION)
-			hierarchy.local_leaves = lappend_oid(hierarchy.local_leaves, lfirst_oid(lc));
+			hierarchy.local_leaves = lappend_oid(hierarchy.local_leaves, leave_oid);
 		else
 			same_key = same_key && record_row_key_of_partition(key, leaf);
 		relation_close(leaf, AccessShareLock);
 	}
-	foreach(lc, hierarchy.local_leaves)
-		same_key = same_key && allows_local && key->names != NIL && has_only_this_key(key, lfirst_oid(lc));
+	foreach_oid(leave_oid, hierarchy.local_leaves)
+		same_key = same_key && allows_local && key->names != NIL && has_only_this_key(key, leave_oid);
 	if (!same_key || key->names == NIL)
 		return NULL;
-	foreach(lc, hierarchy.parents)
+	foreach_oid(parent_oid, hierarchy.parents)
 	{
-		Relation	parent = try_relation_open(lfirst_oid(lc), AccessShareLock);
+		Relation	parent = try_relation_open(parent_oid, AccessShareLock);
 
 		if (parent == NULL)
 			continue;
 		/* Record the columns of the target's own partition constraint, which is checked before a row is routed. */
-		if (lfirst_oid(lc) == relid)
+		if (parent_oid == relid)
 			record_columns_read_before_insert(key, parent, (Node *) RelationGetPartitionQual(parent));
-		record_partition_key_columns(key, parent, list_member_oid(hierarchy.multi_partition_parents, lfirst_oid(lc)));
+		record_partition_key_columns(key, parent, list_member_oid(hierarchy.multi_partition_parents, parent_oid));
 		relation_close(parent, AccessShareLock);
 	}
 	return key;

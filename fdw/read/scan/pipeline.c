@@ -8,11 +8,9 @@
 static bool
 parameters_may_change_unnoticed(const EState *estate)
 {
-	ListCell   *lc;
-
-	foreach(lc, estate->es_epq_active != NULL ? estate->es_plannedstmt->rowMarks : NIL)
+	foreach_node(PlanRowMark, mark, estate->es_epq_active != NULL ? estate->es_plannedstmt->rowMarks : NIL)
 	{
-		if (lfirst_node(PlanRowMark, lc)->strength != LCS_NONE)
+		if (mark->strength != LCS_NONE)
 			return true;
 	}
 	return false;

@@ -37,10 +37,8 @@ htable_read_locks_take(const EState *estate)
 	List	   *names = NIL;
 	ListCell   *lc;
 
-	foreach(lc, IsParallelWorker() ? NIL : estate->es_range_table)
+	foreach_ptr(const RangeTblEntry, entry, IsParallelWorker() ? NIL : estate->es_range_table)
 	{
-		const RangeTblEntry *entry = lfirst(lc);
-
 		if (entry->rtekind == RTE_RELATION && entry->rellockmode == AccessShareLock &&
 			htable_has_relation(entry->relid) && htable_table_options(entry->relid)->can->has_servers)
 			names = lappend(names, htable_hbase_table_of(entry->relid));

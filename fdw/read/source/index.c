@@ -70,7 +70,6 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 {
 	IndexNameResolution resolved = {get_relname_relid(name, get_rel_namespace(table->relid))};
 	HtableMapping *entries;
-	ListCell   *lc;
 
 	/* Check the owner before locking the index, so that nobody can lock another role's relation by naming it. */
 	if ((resolved.obstacle = why_relation_cannot_be_index(table, resolved.relid)) != NULL)
@@ -84,10 +83,8 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 		resolved.obstacle = "It is not a valid foreign table of shape \"row\" with a row key and without as_of.";
 		return resolved;
 	}
-	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	foreach_ptr(const HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
 	{
-		const HtablePhoenixIndex *index = lfirst(lc);
-
 		if (index->table->hbase_name != NULL && strcmp(index->table->hbase_name, entries->options->table_name) == 0 &&
 			strcmp(entries->table_name, table->table_name) != 0)
 			resolved.phoenix_catalog_index = index;
@@ -120,14 +117,11 @@ repeats_compared_value(const HtableColumn *column, const rc_netrow *net, rc_byte
 bool
 htable_change_may_write_columns(const List *columns, const rc_netrow *net, bool ignores_same_values)
 {
-	ListCell   *lc;
-
 	if (rc_netrow_has_any_family(&net->emptied) || net->nversions > 0 ||
 		(net->ncells > 0 && (net->nexists == 0 || rc_netrow_has_any_family(&net->absent))))
 		return true;
-	foreach(lc, columns)
+	foreach_ptr(const HtableColumn, column, columns)
 	{
-		const HtableColumn *column = lfirst(lc);
 		const rc_net_cell *written = rc_net_find_cell(net, column->family, column->qualifier);
 
 		if (written != NULL && !(ignores_same_values && repeats_compared_value(column, net, written->value)))
@@ -141,16 +135,14 @@ htable_columns_read_for_indexes(const HtableMapping *table, CmdType operation, c
 {
 	Bitmapset  *read = NULL;
 
-	for (int i = 0; i < list_length(table->own_indexes); i++)
+	foreach_ptr(const HtableIndexDefinition, definition, table->own_indexes)
 	{
-		const HtableIndexDefinition *definition = list_nth(table->own_indexes, i);
 		Bitmapset  *cells = NULL;
-		ListCell   *lc;
 
-		foreach(lc, htable_indexed_columns(table, definition))
+		foreach_ptr(HtableColumn, column, htable_indexed_columns(table, definition))
 		{
-			if (((HtableColumn *) lfirst(lc))->kind == HTABLE_COLUMN_CELL)
-				cells = bms_add_member(cells, ((HtableColumn *) lfirst(lc))->attnum);
+			if (column->kind == HTABLE_COLUMN_CELL)
+				cells = bms_add_member(cells, column->attnum);
 		}
 		if (operation == CMD_DELETE ? definition->is_unique : bms_overlap(cells, written))
 			read = bms_join(read, cells);
@@ -162,7 +154,6 @@ void
 htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType operation, const Bitmapset *written)
 {
 	const HtablePhoenixDefinition *definition = NULL;
-	ListCell   *lc;
 
 	if (likely(table->options->indexes == NULL) || operation == CMD_DELETE || table->own_indexes != NIL)
 		return;
@@ -174,9 +165,8 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 		definition = htable_phoenix_definition(connection, table->table_name, NULL);
 		htable_session_release_owned(connection);
 	}
-	foreach(lc, htable_option_key_names(table->options->indexes))
+	foreach_ptr(const char, name, htable_option_key_names(table->options->indexes))
 	{
-		const char *name = lfirst(lc);
 		IndexNameResolution resolved = resolve_index_name(table, name, definition);
 		const char *reason = resolved.obstacle;
 
@@ -237,11 +227,9 @@ static List *
 find_own_indexes(HtableConnection *connection, const HtableMapping *table)
 {
 	List	   *indexes = NIL;
-	ListCell   *lc;
 
-	foreach(lc, table->own_indexes)
+	foreach_ptr(const HtableIndexDefinition, definition, table->own_indexes)
 	{
-		const HtableIndexDefinition *definition = lfirst(lc);
 		const char *obstacle;
 		HtableIndex *index = htable_make_own_index(table, definition, &obstacle);
 
@@ -262,9 +250,8 @@ find_usable_indexes(HtableConnection *connection, const HtableMapping *table, Li
 	List	   *indexes = NIL;
 	ListCell   *lc;
 
-	foreach(lc, htable_option_key_names(table->options->indexes))
+	foreach_ptr(const char, name, htable_option_key_names(table->options->indexes))
 	{
-		const char *name = lfirst(lc);
 		IndexNameResolution resolved = resolve_index_name(table, name, definition);
 
 		if (OidIsValid(resolved.relid))
@@ -365,12 +352,9 @@ static bool
 index_is_active_in_phoenix(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
 	const HtablePhoenixDefinition *definition = htable_phoenix_check_declaration(connection, table, false);
-	ListCell   *lc;
 
-	foreach(lc, definition != NULL ? definition->indexes : NIL)
+	foreach_ptr(const HtablePhoenixIndex, now, definition != NULL ? definition->indexes : NIL)
 	{
-		const HtablePhoenixIndex *now = lfirst(lc);
-
 		/* The user has opted in to the index if the plan knows it by a name in the option "indexes". */
 		if (now->fingerprint == index->fingerprint)
 			return now->read_obstacle == NULL ||

@@ -288,14 +288,11 @@ fold_under_locks(Node *node)
 	do
 	{
 		List	   *used;
-		ListCell   *lc;
 
 		before = list_length(locked);
 		folded = fold(node, &used);
-		foreach(lc, used)
+		foreach_ptr(const PlanInvalItem, item, used)
 		{
-			const PlanInvalItem *item = lfirst(lc);
-
 			if (item->cacheId != PROCOID)
 				continue;
 			htable_lock_function(item->hashValue, ShareLock);

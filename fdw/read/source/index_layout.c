@@ -133,11 +133,9 @@ htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefin
 	List	   *layout = list_make2(makeString((char *) htable_mapping_name(index->table->hbase_name).data),
 									makeInteger(index->table->salt_buckets));
 	int			nkeys = 0;
-	ListCell   *lc;
 
-	foreach(lc, index->key)
+	foreach_ptr(const HtablePhoenixIndexColumn, part, index->key)
 	{
-		const HtablePhoenixIndexColumn *part = lfirst(lc);
 		bool		is_array;
 		const rc_phoenix_info *info = htable_phoenix_type_of(part->own, &is_array);
 		const HtableColumn *column = find_indexed_column(table, definition, part->of_table, info->type);

@@ -80,9 +80,8 @@ htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definit
 	appendStringInfo(text, "%s %u %d %d", table->table_name, random, definition->is_unique,
 					 table->options->salt_buckets);
 	append_with_length(text, table->key_prefix);
-	foreach(lc, htable_indexed_columns(table, definition))
+	foreach_ptr(const HtableColumn, column, htable_indexed_columns(table, definition))
 	{
-		const HtableColumn *column = lfirst(lc);
 		int32		typmod = column->typmod;
 		Oid			type = column->codec->is_wide ? INT8OID : getBaseTypeAndTypmod(column->typid, &typmod);
 

@@ -154,12 +154,11 @@ key_ranges_of_outer_batch(LookupJoinStage *lookup, const HtableValues *values, b
 	{
 		Size		first = (Size) row * outer_batch->nvalues + lookup->first;
 		const HtableRangeSet *set;
-		ListCell   *lc;
 
-		foreach(lc, lookup->expr_indexes)
+		foreach_int(index, lookup->expr_indexes)
 		{
-			values->values[lfirst_int(lc)] = outer_batch->values[first];
-			values->nulls[lfirst_int(lc)] = outer_batch->nulls[first++];
+			values->values[index] = outer_batch->values[first];
+			values->nulls[index] = outer_batch->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
 		set = of_index ? htable_index_key_ranges_to_scan(desc, values) :

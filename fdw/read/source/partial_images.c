@@ -77,15 +77,14 @@ htable_needs_of_request(const HtableScanDesc *desc, const HtableRequest *request
 {
 	HtableImageNeeds *needs = palloc_object(HtableImageNeeds);
 	HtableColumnList selected = {request->read.columns, request->read.ncolumns};
-	ListCell   *lc;
 
 	*needs = (HtableImageNeeds) {
 		request->test,.selected = selected,
 		.selects_all_rows = request->read.time_from == 0 && with_marker(selected, desc->mapping).n == selected.n
 	};
-	foreach(lc, request->test != NULL ? htable_filterplan_columns(request->test, NIL) : NIL)
-		needs->tested = with_column(needs->tested, ((HtableColumn *) lfirst(lc))->family,
-									((HtableColumn *) lfirst(lc))->qualifier);
+	foreach_ptr(HtableColumn, column, request->test != NULL ? htable_filterplan_columns(request->test, NIL) : NIL)
+		needs->tested = with_column(needs->tested, column->family,
+									column->qualifier);
 	return needs;
 }
 
@@ -252,20 +251,19 @@ htable_fetch_rest_of_images(HtableScanDesc *desc, const HtableImageSet *set, con
 {
 	List	   *untested = NIL;
 	List	   *passed = NIL;
-	const ListCell *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(HtablePartialRow, item, rows)
 	{
-		if (!htable_image_has_tested_cells(needs, &((HtablePartialRow *) lfirst(lc))->row))
-			untested = lappend(untested, lfirst(lc));
+		if (!htable_image_has_tested_cells(needs, &item->row))
+			untested = lappend(untested, item);
 	}
 	fetch_columns(desc, (FetchedRows) {set, needs->tested, untested});
-	foreach(lc, rows)
+	foreach_ptr(HtablePartialRow, item, rows)
 	{
-		const rc_row *row = &((HtablePartialRow *) lfirst(lc))->row;
+		const rc_row *row = &item->row;
 
 		if (row->ncells > 0 && !has_columns(row, needs->selected) && passes_test(needs, row))
-			passed = lappend(passed, lfirst(lc));
+			passed = lappend(passed, item);
 	}
 	fetch_columns(desc, (FetchedRows) {set, needs->selected, passed});
 }

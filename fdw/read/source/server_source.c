@@ -71,7 +71,6 @@ explain_filtered_mob_columns(const HtableScanDesc *desc, ExplainState *es)
 	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
 	const HtableFamilies *families;
 	StringInfoData out;
-	ListCell   *lc;
 
 	if (conds == NIL || desc->mapping->options->shape != HTABLE_SHAPE_ROW)
 		return;
@@ -79,12 +78,8 @@ explain_filtered_mob_columns(const HtableScanDesc *desc, ExplainState *es)
 	if (families == NULL)
 		return;
 	initStringInfo(&out);
-	foreach(lc, htable_filterplan_mob_columns(conds, desc->mapping, families, NIL))
-	{
-		const HtableColumn *column = lfirst(lc);
-
+	foreach_ptr(const HtableColumn, column, htable_filterplan_mob_columns(conds, desc->mapping, families, NIL))
 		htable_append_column(&out, column->family, column->qualifier);
-	}
 	if (out.len > 0)
 		ExplainPropertyText("MOB Recheck", out.data, es);
 }

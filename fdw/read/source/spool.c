@@ -423,11 +423,10 @@ make_hash_key_decoder(const RescanCacheStage *spool)
 	HtableMapping *mapping = htable_mapping_make(spool->source.desc->mapping->relid);
 	HtableDecoder *decoder;
 	List	   *attnos = NIL;
-	ListCell   *lc;
 
-	foreach(lc, spool->keys)
+	foreach_ptr(CacheHashKey, key, spool->keys)
 	{
-		HtableColumn *column = mapping->columns[((CacheHashKey *) lfirst(lc))->index];
+		HtableColumn *column = mapping->columns[key->index];
 
 		column->on_bad = HTABLE_ON_BAD_NULL;
 		attnos = lappend_int(attnos, column->attnum);
@@ -452,16 +451,12 @@ combine_hash_with_value(uint32 hash, FmgrInfo *function, Oid collation, Datum va
 static bool
 hash_row(const RescanCacheStage *spool, HtableDecoder *decoder, TupleTableSlot *slot, const rc_row *row, uint32 *hash)
 {
-	ListCell   *lc;
-
 	*hash = HTABLE_HASH_MATCHING_ANY_LOOKUP;
 	decoder->bad_values = 0;
 	if (spool->keys == NIL || !htable_decode_row(decoder, row, slot) || decoder->bad_values > 0)
 		return true;
-	foreach(lc, spool->keys)
+	foreach_ptr(CacheHashKey, key, spool->keys)
 	{
-		CacheHashKey *key = lfirst(lc);
-
 		if (slot->tts_isnull[key->index])
 			return false;
 		*hash = combine_hash_with_value(*hash, &key->hash_column, key->collation, slot->tts_values[key->index]);
@@ -627,7 +622,6 @@ rescan_cache_open(HtableSource *source, HtableRequest *request)
 {
 	RescanCacheStage *spool = (RescanCacheStage *) source;
 	uint32		hash = HTABLE_HASH_MATCHING_ANY_LOOKUP;
-	ListCell   *lc;
 
 	spool->opened = true;
 	/*
@@ -639,9 +633,8 @@ rescan_cache_open(HtableSource *source, HtableRequest *request)
 		return open_input(spool, request);
 	/* Cached rows cost HBase nothing, so an adaptive join has no reason to give this scan up. */
 	source->desc->trial = NULL;
-	foreach(lc, spool->keys)
+	foreach_ptr(CacheHashKey, key, spool->keys)
 	{
-		CacheHashKey *key = lfirst(lc);
 		bool		isnull;
 		Datum		value = ExecEvalExpr(key->compared_expr, spool->source.desc->node->ss.ps.ps_ExprContext, &isnull);
 

@@ -331,7 +331,6 @@ fetch_rows_from(UndoStage *undo, const HtableImage *first)
 	int			n = count_rows_to_fetch(undo);
 	MemoryContext caller = MemoryContextSwitchTo(undo->fetched_context);
 	HtableImageBatch batch = {NIL, first->key};
-	ListCell   *lc;
 
 	MemoryContextReset(undo->fetched_context);
 	undo->fetched = NIL;
@@ -340,10 +339,8 @@ fetch_rows_from(UndoStage *undo, const HtableImage *first)
 	for (int i = 0; i < n && list_length(undo->fetched) < n && batch.last_key.len > 0 && has_memory_left(undo); i++)
 	{
 		batch = read_images_from(undo, batch.last_key, false, STEPS_PER_LOOKAHEAD);
-		foreach(lc, batch.images)
+		foreach_ptr(const HtableImage, image, batch.images)
 		{
-			const HtableImage *image = lfirst(lc);
-
 			if (image->is_partial && list_length(undo->fetched) < n && key_is_read(undo, image->key))
 				add_row_to_fetch(undo, image);
 		}

@@ -150,7 +150,6 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 	HtableAudit *audit = palloc(sizeof(HtableAudit));
 	TupleDesc	desc = RelationGetDescr(rel);
 	HtableConstraint *bound = htable_partition_constraint(rel);
-	ListCell   *lc;
 
 	*audit = (HtableAudit) {.rel = rel,.mapping = mapping,.estate = CreateExecutorState()};
 	audit->batch_context = AllocSetContextCreate(audit->estate->es_query_cxt, "htable_fdw expected entries",
@@ -168,10 +167,10 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 		if (!TupleDescAttr(desc, i)->attisdropped)
 			add_checks_for_column(audit, TupleDescAttr(desc, i));
 	}
-	foreach(lc, htable_constraints_list(rel))
+	foreach_ptr(HtableConstraint, constraint, htable_constraints_list(rel))
 	{
-		if (((HtableConstraint *) lfirst(lc))->name != NULL)
-			add_constraint_to_audit(audit, lfirst(lc), VIOLATED_CONSTRAINT_HINT);
+		if (constraint->name != NULL)
+			add_constraint_to_audit(audit, constraint, VIOLATED_CONSTRAINT_HINT);
 	}
 	if (bound != NULL)
 		add_constraint_to_audit(audit, bound, "Attach the partition with a bound that fits, or move these rows.");
@@ -299,12 +298,9 @@ htable_audit_note_violation(HtableAudit *audit, HtableAssumption *assumption, rc
 void
 htable_audit_row(HtableAudit *audit, const rc_row *row, TupleTableSlot *slot, const Bitmapset *unknown)
 {
-	ListCell   *lc;
-
 	slot->tts_tableOid = RelationGetRelid(audit->rel);
-	foreach(lc, audit->assumptions)
+	foreach_ptr(HtableAssumption, assumption, audit->assumptions)
 	{
-		HtableAssumption *assumption = lfirst(lc);
 		RowAssumptionCheck check = {audit, assumption, slot};
 
 		if (assumption->is_abandoned || bms_overlap(assumption->attnos, unknown))
@@ -341,12 +337,8 @@ report_violation(const HtableAudit *audit, const HtableAssumption *assumption, i
 void
 htable_audit_end(HtableAudit *audit, int elevel)
 {
-	ListCell   *lc;
-
-	foreach(lc, audit->assumptions)
+	foreach_ptr(const HtableAssumption, assumption, audit->assumptions)
 	{
-		const HtableAssumption *assumption = lfirst(lc);
-
 		if (assumption->violations == 0 && assumption->is_abandoned)
 			ereport(WARNING,
 					(errmsg("could not verify %s of foreign table \"%s\"",

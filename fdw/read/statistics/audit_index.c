@@ -47,7 +47,6 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 {
 	const HtableMapping *table = audit->mapping;
 	List	   *relids = NIL;
-	ListCell   *lc;
 
 	audit->connection = connection;
 	if (table->own_indexes != NIL && !all)
@@ -55,9 +54,8 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 	/* The audit's own mapping tolerates bad values, which an own index does not. */
 	if (table->own_indexes != NIL)
 		table = htable_mapping_make(table->relid);
-	foreach(lc, htable_indexes_find(table, userid, &relids))
+	foreach_ptr(HtableIndex, index, htable_indexes_find(table, userid, &relids))
 	{
-		HtableIndex *index = lfirst(lc);
 		bool		tests_all_rows = all || htable_option_key_place(table->options->indexes, index->name) >= 0;
 		const rc_column *marker = tests_all_rows ? NULL : find_phoenix_marker(connection, table);
 		HtableAssumption *assumption;
@@ -73,9 +71,9 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 		assumption->is_abandoned = tests_all_rows && htable_why_index_is_unreadable(connection, table, index) != NULL;
 		for (int i = 0; i < index->entries->nkeys; i++)
 			assumption->attnos = bms_add_member(assumption->attnos, index->entries->keys[i].column->attnum);
-		for (int i = 0; i < list_length(index->columns); i++)
+		foreach_ptr(HtableColumn, column, index->columns)
 			assumption->attnos = bms_add_member(assumption->attnos,
-												((HtableColumn *) list_nth(index->columns, i))->attnum);
+												column->attnum);
 	}
 }
 
@@ -240,11 +238,10 @@ verify_queued_rows_are_indexed(HtableAudit *audit, HtableAssumption *assumption)
 {
 	List	   *sets = NIL;
 	const HtableRangeSet *ranges;
-	ListCell   *lc;
 
 	list_sort(assumption->unconfirmed, compare_expected_by_row_key);
-	foreach(lc, assumption->unconfirmed)
-		sets = lappend(sets, ((ExpectedIndexEntry *) lfirst(lc))->ranges);
+	foreach_ptr(ExpectedIndexEntry, entry, assumption->unconfirmed)
+		sets = lappend(sets, entry->ranges);
 	ranges = htable_salt_ranges(assumption->index->entries, htable_ranges_union(sets));
 	/* Most audits find no row without the marker, so this check has waited for one. */
 	if (assumption->marker != NULL)
@@ -252,10 +249,8 @@ verify_queued_rows_are_indexed(HtableAudit *audit, HtableAssumption *assumption)
 																  assumption->index) != NULL;
 	if (ranges->nranges > 0 && !assumption->is_abandoned)
 		scan_index_for_queued_rows(audit, assumption, ranges);
-	foreach(lc, assumption->unconfirmed)
+	foreach_ptr(const ExpectedIndexEntry, expected, assumption->unconfirmed)
 	{
-		const ExpectedIndexEntry *expected = lfirst(lc);
-
 		if (!expected->is_found && !assumption->is_abandoned)
 			htable_audit_note_violation(audit, assumption, expected->key);
 	}
@@ -266,12 +261,11 @@ void
 htable_audit_flush(HtableAudit *audit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(audit->batch_context);
-	ListCell   *lc;
 
-	foreach(lc, audit->assumptions)
+	foreach_ptr(HtableAssumption, assumption, audit->assumptions)
 	{
-		if (((HtableAssumption *) lfirst(lc))->unconfirmed != NIL)
-			verify_queued_rows_are_indexed(audit, lfirst(lc));
+		if (assumption->unconfirmed != NIL)
+			verify_queued_rows_are_indexed(audit, assumption);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(audit->batch_context);

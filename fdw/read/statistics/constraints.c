@@ -92,12 +92,9 @@ List *
 htable_constraints_prepare(List *constraints, EState *estate)
 {
 	Bitmapset  *attnos = NULL;
-	ListCell   *lc;
 
-	foreach(lc, constraints)
+	foreach_ptr(HtableConstraint, constraint, constraints)
 	{
-		HtableConstraint *constraint = lfirst(lc);
-
 		constraint->state = ExecPrepareExpr(constraint->condition, estate);
 		attnos = bms_add_members(attnos, constraint->attnos);
 	}
@@ -108,14 +105,11 @@ const HtableConstraint *
 htable_first_violated_constraint(List *constraints, EState *estate, TupleTableSlot *slot)
 {
 	ExprContext *econtext = GetPerTupleExprContext(estate);
-	ListCell   *lc;
 
 	ResetExprContext(econtext);
 	econtext->ecxt_scantuple = slot;
-	foreach(lc, constraints)
+	foreach_ptr(const HtableConstraint, constraint, constraints)
 	{
-		const HtableConstraint *constraint = lfirst(lc);
-
 		if (!ExecCheck(constraint->state, econtext))
 			return constraint;
 	}

@@ -183,12 +183,9 @@ sample_keys_by_region_sizes(KeySample *sample, double nintervals)
 	List	   *regions = list_regions_with_sizes(sample);
 	double		total = 0;
 	double		largest = 0;
-	ListCell   *lc;
 
-	foreach(lc, regions)
+	foreach_ptr(const HtableRegion, region, regions)
 	{
-		const HtableRegion *region = lfirst(lc);
-
 		total += region->least;
 		largest = Max(largest, region->most);
 	}

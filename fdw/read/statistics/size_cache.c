@@ -131,12 +131,9 @@ try_claim_own_size_cache_entry(HBaseTableSizeCache *table, const HtableMapping *
 {
 	ForeignTableSizeEntry *expired_entry = NULL;
 	int			nentries = 0;
-	ListCell   *lc;
 
-	foreach(lc, table->sizes)
+	foreach_ptr(ForeignTableSizeEntry, entry, table->sizes)
 	{
-		ForeignTableSizeEntry *entry = lfirst(lc);
-
 		if (entry->relid == mapping->relid)
 			return true;
 		if (!OidIsValid(entry->relid))
@@ -449,13 +446,12 @@ htable_sizes_forget(HtableConnection *connection, const char *table_name)
 	while ((sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
 		HBaseTableSizeCache *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
-		ListCell   *lc;
 
 		if (table == NULL)
 			continue;
 		table->until = 0;
-		foreach(lc, table->sizes)
-			((ForeignTableSizeEntry *) lfirst(lc))->until = 0;
+		foreach_ptr(ForeignTableSizeEntry, entry, table->sizes)
+			entry->until = 0;
 	}
 }
 
@@ -490,14 +486,11 @@ htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid
 	while (rows != 0 && (sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
 		HBaseTableSizeCache *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
-		ListCell   *lc;
 
 		if (table == NULL)
 			continue;
-		foreach(lc, table->sizes)
+		foreach_ptr(ForeignTableSizeEntry, entry, table->sizes)
 		{
-			ForeignTableSizeEntry *entry = lfirst(lc);
-
 			if (entry->size != NULL && entry->until != 0 && (entry->relid == relid || !OidIsValid(entry->relid)))
 			{
 				add_written_rows_to_estimate(entry, rows);

@@ -85,7 +85,6 @@ refuse_rows_changed_since_snapshot(const HtableImageOwner *owner, const List *ro
 	HtableImageSet set = htable_image_set(owner->relid, owner->table_name, HTABLE_IMAGES_BY_KEY,
 										  GetTransactionSnapshot());
 	rc_range	all = htable_range_of_changes(rows);
-	const ListCell *lc;
 
 	set.is_locked = true;		/* The row locks suffice. */
 	if (list_length(rows) >= MIN_ROWS_TO_SEARCH_RANGE)
@@ -95,10 +94,8 @@ refuse_rows_changed_since_snapshot(const HtableImageOwner *owner, const List *ro
 		if (batch.images == NIL && batch.last_key.len == 0)
 			return;
 	}
-	foreach(lc, rows)
+	foreach_ptr(const HtableRowChange, row, rows)
 	{
-		const HtableRowChange *row = lfirst(lc);
-
 		if (row->relid == owner->relid && !rc_netrow_has_any_family(&row->net.absent) &&
 			htable_images_show_change(&set, row->key, false))
 			ereport(ERROR,
@@ -111,15 +108,11 @@ refuse_rows_changed_since_snapshot(const HtableImageOwner *owner, const List *ro
 void
 htable_apply_begin_images(HtableApply *apply, const List *writes)
 {
-	const ListCell *lc;
-
 	if (likely(apply->image_owners == NIL) || writes == NIL)
 		return;
 	apply->image_writer = htable_image_writer_begin();
-	foreach(lc, apply->image_owners)
+	foreach_ptr(const HtableImageOwner, owner, apply->image_owners)
 	{
-		const HtableImageOwner *owner = lfirst(lc);
-
 		if (IsolationUsesXactSnapshot())
 		{
 			/* The COMMIT's own images of earlier batches lie between the spans. */
@@ -134,13 +127,10 @@ htable_apply_begin_images(HtableApply *apply, const List *writes)
 void
 htable_apply_end_images(HtableApply *apply, const List *writes)
 {
-	const ListCell *lc;
-
 	if (likely(apply->image_writer == NULL))
 		return;
-	foreach(lc, writes)
+	foreach_ptr(HtableRowChange, row, writes)
 	{
-		HtableRowChange *row = lfirst(lc);
 		rc_row		before = {0};
 
 		/* The lookup has stored the image if it needed to, and has found a row. */

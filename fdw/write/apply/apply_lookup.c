@@ -123,13 +123,10 @@ htable_make_get_for_changes(const HtableApply *apply, List *rows)
 	NameSet	   *families = palloc0(sizeof(NameSet));
 	NameSet	   *qualifiers = palloc0(sizeof(NameSet));
 	bool		has_versions = false;
-	ListCell   *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(const HtableRowChange, row, rows)
 	{
-		const HtableRowChange *row = lfirst(lc);
-
-		keys[foreach_current_index(lc)] = row->key;
+		keys[foreach_current_index(row)] = row->key;
 		has_versions |= row->net.nversions > 0;
 		collect_families_and_qualifiers(&row->net, families, qualifiers);
 	}
@@ -167,20 +164,19 @@ htable_seek_to_changed_cells(HtableMultiGet *get, const List *rows)
 {
 	rc_bytes   *sought;
 	size_t		n = 0;
-	const ListCell *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(const HtableRowChange, change, rows)
 	{
-		const rc_netrow *net = &((const HtableRowChange *) lfirst(lc))->net;
+		const rc_netrow *net = &change->net;
 
 		if (!htable_change_concerns_only_named_cells(net))
 			return;
 		n += net->nversions + net->ncells + net->ncompared;
 	}
 	get->sought = sought = palloc_extended(n * sizeof(rc_bytes), MCXT_ALLOC_HUGE);
-	foreach(lc, rows)
+	foreach_ptr(const HtableRowChange, change, rows)
 	{
-		const rc_netrow *net = &((const HtableRowChange *) lfirst(lc))->net;
+		const rc_netrow *net = &change->net;
 
 		for (size_t i = 0; i < net->nversions; i++)
 			sought[get->nsought++] = net->versions[i].qualifier;
@@ -201,11 +197,9 @@ families_used_by_changes(const HtableMultiGet *get, List *rows)
 {
 	const rc_net_families none = {.n = 0};
 	NameSet	   *used = palloc0(sizeof(NameSet));
-	ListCell   *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(const HtableRowChange, row, rows)
 	{
-		const HtableRowChange *row = lfirst(lc);
 		rc_netrow	net = row->net;
 
 		if (row->refusals > 0 || row->one_cell || net.nscopes > 0 || net.nversions > 0 || net.nexists != 1 ||
@@ -242,15 +236,12 @@ qualifiers_beside_large_values(const List *rows, bool for_images)
 {
 	NameSet    *used = palloc0(sizeof(NameSet));
 	List	   *qualifiers = NIL;
-	const ListCell *lc;
 
 	if (!htable_enable_projection ||
 		!(for_images || htable_has_row_hint(((HtableRowChange *) linitial(rows))->relid, HTABLE_HINT_LARGE_VALUES)))
 		return NIL;
-	foreach(lc, rows)
+	foreach_ptr(const HtableRowChange, row, rows)
 	{
-		const HtableRowChange *row = lfirst(lc);
-
 		if (row->one_cell || row->net.nversions > 0 || row->net.nscopes > 0)
 			return NIL;
 		for (size_t i = 0; i < row->net.ncompared; i++)
@@ -364,17 +355,14 @@ htable_make_column_lookup(HtableApply *apply, List *rows)
 	bool		needs_all_values = false;
 	bool		needs_whole_images = false;
 	bool		needs_partial_images = false;
-	ListCell   *lc;
 
 	*lookup = (HtableColumnLookup) {htable_make_get_for_changes(apply, rows), PG_INT64_MAX};
 	get->raw = get->no_values = true;
 	get->max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_MIN_ROWS_TO_USE_ENDPOINT ?
 		DELETE_LOOKUP_MAX_VERSIONS : 1;
 	get->denied = &lookup->denied;
-	foreach(lc, rows)
+	foreach_ptr(HtableRowChange, row, rows)
 	{
-		HtableRowChange *row = lfirst(lc);
-
 		row->current.ncells = 0;
 		if (htable_change_needs_lookup_for_image(apply, row))
 			*(htable_change_has_partial_image(apply, row) ? &needs_partial_images : &needs_whole_images) = true;

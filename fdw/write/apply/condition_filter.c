@@ -135,16 +135,14 @@ choose_columns_to_compare(const rc_netrow *net, int64 since, bool guarded, Htabl
 static bool
 row_existence_is_implied(const rc_net_families *families, const rc_netrow *net, const HtableTimestampGuard *guard)
 {
-	const ListCell *lc;
-
 	for (size_t i = 0; i < net->ncompared; i++)
 	{
 		if (net->compared[i].value.data != NULL && rc_netrow_has_family(families, net->compared[i].family))
 			return true;
 	}
-	foreach(lc, guard->present)
+	foreach_ptr(const rc_net_cell, cell, guard->present)
 	{
-		if (rc_netrow_has_family(families, ((const rc_net_cell *) lfirst(lc))->family))
+		if (rc_netrow_has_family(families, cell->family))
 			return true;
 	}
 	return false;
@@ -235,7 +233,6 @@ filter_seeking_to_columns(const rc_netrow *net, const List *witnesses)
 {
 	rc_bytes	names[MIN_COLUMNS_TO_USE_FILTER_TREE];
 	size_t		n = 0;
-	const ListCell *lc;
 
 	if (htable_enable_qualifier_range && htable_change_concerns_only_named_cells(net) && net->nversions == 0 &&
 		htable_change_compares_values(net))
@@ -248,8 +245,8 @@ filter_seeking_to_columns(const rc_netrow *net, const List *witnesses)
 		names[n++] = net->cells[i].qualifier;
 	for (size_t i = 0; i < net->ncompared; i++)
 		names[n++] = net->compared[i].qualifier;
-	foreach(lc, witnesses)
-		names[n++] = ((const rc_cell *) lfirst(lc))->qualifier;
+	foreach_ptr(const rc_cell, cell, witnesses)
+		names[n++] = cell->qualifier;
 	return rc_filter_qualifier_prefixes(host, names, n);
 }
 

@@ -79,10 +79,9 @@ static rc_filter *
 filter_rejecting_new_families(const List *names)
 {
 	List	   *known = NIL;
-	const ListCell *lc;
 
-	foreach(lc, names)
-		known = lappend(known, rc_filter_family(host, RC_EQUAL, *(const rc_bytes *) lfirst(lc)));
+	foreach_ptr(const rc_bytes, bytes, names)
+		known = lappend(known, rc_filter_family(host, RC_EQUAL, *bytes));
 	return rc_filter_every_cell(host, htable_filter_list(false, known));
 }
 
@@ -164,11 +163,9 @@ add_column_timestamp_filters(HtableTimestampGuard *guard, const FamilyCells *fam
 static List *
 append_name_if_missing(List *names, const rc_bytes *name)
 {
-	const ListCell *lc;
-
-	foreach(lc, names)
+	foreach_ptr(const rc_bytes, bytes, names)
 	{
-		if (rc_bytes_equal(*(const rc_bytes *) lfirst(lc), *name))
+		if (rc_bytes_equal(*bytes, *name))
 			return names;
 	}
 	return name->len > 0 ? lappend(names, (void *) name) : names;
@@ -224,11 +221,10 @@ htable_make_timestamp_guard(const rc_netrow *net, const HtableConditionInputs *f
 {
 	HtableTimestampGuard guard = {NIL, NIL};
 	List	   *names = families_of_row_or_change(net, form->stored);
-	const ListCell *lc;
 
-	foreach(lc, names)
+	foreach_ptr(const rc_bytes, bytes, names)
 	{
-		FamilyCells family = collect_cells_of_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
+		FamilyCells family = collect_cells_of_family(net, form->stored, *bytes);
 		bool		in_scope = change_has_scope_in_family(net, family.name);
 		bool		names_columns = in_scope && family.nstored > 0 && family.nstored <= HTABLE_MAX_GUARDED_COLUMNS;
 		bool		as_whole = in_scope || rc_netrow_has_family(&net->emptied, family.name) ||

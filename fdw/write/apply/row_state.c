@@ -309,7 +309,6 @@ static void
 look_up_keys(RowStateLookup *lookup, const List *key_indexes)
 {
 	const HtableMultiGet *get = lookup->get;
-	const ListCell *lc;
 
 	lookup->assumed = lookup->unclear = lookup->unconfirmed = NIL;
 	read_rows_of_keys(lookup, key_indexes, get->raw, get->max_versions,
@@ -318,10 +317,10 @@ look_up_keys(RowStateLookup *lookup, const List *key_indexes)
 	read_rows_of_keys(lookup, lookup->assumed, true, RC_ALL_VERSIONS, store_newest_timestamps);
 	read_rows_of_keys(lookup, lookup->unclear, false, 1, deliver_visible_cells);
 	read_rows_of_keys(lookup, lookup->unconfirmed, false, RC_ALL_VERSIONS, deliver_confirmed_versions);
-	foreach(lc, lookup->unconfirmed)
+	foreach_int(number, lookup->unconfirmed)
 	{
-		if (lookup->states[lfirst_int(lc)].visible.ncells > 0)
-			deliver_confirmed_versions(lookup, lfirst_int(lc), NULL);
+		if (lookup->states[number].visible.ncells > 0)
+			deliver_confirmed_versions(lookup, number, NULL);
 	}
 }
 
@@ -330,14 +329,13 @@ static List *
 look_up_used_families(RowStateLookup *lookup, const List *key_indexes)
 {
 	List	   *missing = NIL;
-	const ListCell *lc;
 
 	lookup->found = palloc0_array(bool, lookup->get->nkeys);
 	look_up_keys(lookup, key_indexes);
-	foreach(lc, key_indexes)
+	foreach_int(index, key_indexes)
 	{
-		if (!lookup->found[lfirst_int(lc)])
-			missing = lappend_int(missing, lfirst_int(lc));
+		if (!lookup->found[index])
+			missing = lappend_int(missing, index);
 	}
 	lookup->found = NULL;
 	return missing;

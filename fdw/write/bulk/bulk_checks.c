@@ -223,13 +223,12 @@ htable_bulk_describe_checked_table(HtableConnection *connection, const HtablePen
 {
 	rc_error	err;
 	rc_table_desc *desc = htable_master_try_describe(connection, load->table_name, 0, &err);
-	ListCell   *lc;
 
 	if (desc == NULL)
 		htable_raise(connection, load->table_name, &err);
 	htable_bulk_check_table(connection, load->table_name, desc);
-	foreach(lc, load->families)
-		check_family_allows_bulk_load(connection, load, htable_bulk_family_descriptor(desc, *(rc_bytes *) lfirst(lc)));
+	foreach_ptr(rc_bytes, bytes, load->families)
+		check_family_allows_bulk_load(connection, load, htable_bulk_family_descriptor(desc, *bytes));
 	return desc;
 }
 

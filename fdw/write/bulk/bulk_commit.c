@@ -160,11 +160,8 @@ upload_empty_test_file(HtableStagedLoad *staging)
 void
 htable_bulk_journal_key_ranges(void)
 {
-	ListCell   *lc;
-
-	foreach(lc, running->stagings)
+	foreach_ptr(HtableStagedLoad, staging, running->stagings)
 	{
-		HtableStagedLoad *staging = lfirst(lc);
 		const HtablePendingBulkLoad *load = staging->load;
 		HtableChangeOrigin writer = htable_change_origin(NULL, load->userid);
 		rc_bytes   *keys = staging->journal_keys = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
@@ -286,11 +283,9 @@ key_range_outcome_text(const rc_bulk_region_files *piece)
 static bool
 role_may_see_row_keys(const HtablePendingBulkLoad *load)
 {
-	ListCell   *lc;
-
-	foreach(lc, load->relids)
+	foreach_oid(relid, load->relids)
 	{
-		if (!htable_may_read_row_key_of_table(lfirst_oid(lc)))
+		if (!htable_may_read_row_key_of_table(relid))
 			return false;
 	}
 	return true;
@@ -364,12 +359,9 @@ cleanup_is_canceled(void)
 static void
 remove_staged_files(BulkCommit *commit, int timeout_ms)
 {
-	ListCell   *lc;
-
 	cleanup_began = GetCurrentTimestamp();
-	foreach(lc, commit->stagings)
+	foreach_ptr(HtableStagedLoad, staging, commit->stagings)
 	{
-		HtableStagedLoad *staging = lfirst(lc);
 		const char *directory = staging->files != NULL ? rc_bulkload_directory(staging->files) : NULL;
 		char		name[MAXPGPATH];
 		rc_error	err;
@@ -440,12 +432,9 @@ void
 htable_bulk_load_staged_files(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(running->context);
-	ListCell   *lc;
 
-	foreach(lc, running->stagings)
+	foreach_ptr(HtableStagedLoad, staging, running->stagings)
 	{
-		HtableStagedLoad *staging = lfirst(lc);
-
 		record_range_states_in_journal(staging, false);
 		if (staging->njournal_ranges > 0)
 			htable_journal_save_current_entry();
@@ -486,12 +475,11 @@ bool
 htable_bulk_stage_loads(List *loads)
 {
 	List	   *filled = NIL;
-	ListCell   *lc;
 
-	foreach(lc, loads)
+	foreach_ptr(HtablePendingBulkLoad, load, loads)
 	{
-		if (htable_temp_length(((HtablePendingBulkLoad *) lfirst(lc))->rows) > 0)
-			filled = lappend(filled, lfirst(lc));
+		if (htable_temp_length(load->rows) > 0)
+			filled = lappend(filled, load);
 	}
 	if (filled == NIL)
 		return false;

@@ -23,8 +23,8 @@ htable_bulk_scan_target_table(const HtableStagedLoad *staging, rc_read *read,
 	{
 		rc_column  *columns = palloc(list_length(families) * sizeof(rc_column));
 
-		for (int i = 0; i < list_length(families); i++)
-			columns[read->ncolumns++] = (rc_column) {*(rc_bytes *) list_nth(families, i),.any_qualifier = true};
+		foreach_ptr(rc_bytes, bytes, families)
+			columns[read->ncolumns++] = (rc_column) {*bytes,.any_qualifier = true};
 		qsort(columns, read->ncolumns, sizeof(rc_column), htable_bytes_order);
 		read->columns = columns;
 	}
@@ -102,19 +102,19 @@ static bool
 backdating_is_visible(const HtableStagedLoad *staging)
 {
 	const HtablePendingBulkLoad *load = staging->load;
-	ListCell   *lc;
 
-	foreach(lc, load->families)
+	foreach_ptr(rc_bytes, bytes, load->families)
 	{
-		const rc_family_desc *family = htable_bulk_family_descriptor(staging->desc, *(rc_bytes *) lfirst(lc));
+		const rc_family_desc *family = htable_bulk_family_descriptor(staging->desc, *bytes);
 
 		if (family->max_versions > 1 || family->keep_deleted != RC_KEEP_DELETED_FALSE)
 			return true;
 	}
 	/* The storage's server identifies the wrapper, since the transaction may have dropped the load's own. */
-	foreach(lc, htable_foreign_tables_naming(htable_bulk_storage_server_oid(staging->connection), load->table_name))
+	foreach_oid(oid,
+				htable_foreign_tables_naming(htable_bulk_storage_server_oid(staging->connection), load->table_name))
 	{
-		if (htable_foreign_table_shows(lfirst_oid(lc), ":timestamp"))
+		if (htable_foreign_table_shows(oid, ":timestamp"))
 			return true;
 	}
 	return false;

@@ -209,15 +209,14 @@ replace_restaged_key_ranges(HtableStagedLoad *staging, List *added)
 	rc_bulk_region_files *pieces =
 		palloc_extended((staging->npieces + list_length(added)) * sizeof(rc_bulk_region_files), MCXT_ALLOC_HUGE);
 	int			n = 0;
-	ListCell   *lc;
 
 	for (int i = 0; i < staging->npieces; i++)
 	{
 		if (staging->pieces[i].state != RC_BULK_RESTAGE)
 			pieces[n++] = staging->pieces[i];
 	}
-	foreach(lc, added)
-		pieces[n++] = *(rc_bulk_region_files *) lfirst(lc);
+	foreach_ptr(rc_bulk_region_files, files, added)
+		pieces[n++] = *files;
 	qsort(pieces, n, sizeof(rc_bulk_region_files), htable_bytes_order);
 	staging->pieces = pieces;
 	staging->npieces = n;

@@ -26,12 +26,9 @@ stamp_written_rows(const HtableCommitPart *part)
 {
 	HtableRowStamper stamper = htable_stamp_table(part->apply->connection, part->apply->table_name,
 												  list_length(part->writes));
-	ListCell   *lc;
 
-	foreach(lc, part->writes)
+	foreach_ptr(const HtableRowChange, row, part->writes)
 	{
-		const HtableRowChange *row = lfirst(lc);
-
 		htable_stamp_row(&stamper, row->key, htable_change_moves_row(row));
 		htable_stamp_change(&stamper, &row->net, &row->state.visible);
 	}
@@ -43,19 +40,15 @@ static void
 record_failed_batch_outcomes(Sending *sending)
 {
 	HtableCommit *commit = sending->commit;
-	ListCell   *lc;
 
-	foreach(lc, commit->shared)
+	foreach_ptr(const HtableCommitPart, part, commit->shared)
 	{
-		const HtableCommitPart *part = lfirst(lc);
 		rc_writer_stats stats;
 
 		htable_sender_told(part->apply->sender);
 		htable_sender_get_stats(part->apply->sender, &stats);
-		for (int i = 0; i < list_length(part->rows); i++)
+		foreach_ptr(HtableRowChange, row, part->rows)
 		{
-			HtableRowChange *row = list_nth(part->rows, i);
-
 			/* With no RPC in flight, a row without an outcome has definitely failed. */
 			if (row->outcome == HTABLE_ROW_SENT && stats.in_flight == 0)
 				row->outcome = HTABLE_ROW_NOT_SENT;
@@ -144,14 +137,13 @@ static HtableConflictRule
 choose_conflict_rule(const HtableCommit *commit)
 {
 	bool		has_written = commit->follows_loads;
-	ListCell   *lc;
 
 	if (htable_current_batch.keep_skipped != NULL)
 		return HTABLE_CONFLICT_SKIPS;
 	if (commit->journal.form != HTABLE_JOURNAL_RANGES || !htable_journal_has_room_for_skipped_rows())
 		return HTABLE_CONFLICT_FAILS;
-	foreach(lc, commit->shared)
-		has_written |= ((HtableCommitPart *) lfirst(lc))->apply->has_written;
+	foreach_ptr(HtableCommitPart, part, commit->shared)
+		has_written |= part->apply->has_written;
 	return has_written ? HTABLE_CONFLICT_SKIPS : HTABLE_CONFLICT_SKIPS_AFTER_WRITE;
 }
 
@@ -159,12 +151,8 @@ choose_conflict_rule(const HtableCommit *commit)
 static void
 load_spilled_states_of_batch(HtableCommit *commit)
 {
-	ListCell   *lc;
-
-	foreach(lc, commit->shared)
+	foreach_ptr(const HtableCommitPart, part, commit->shared)
 	{
-		const HtableCommitPart *part = lfirst(lc);
-
 		part->apply->on_conflict = choose_conflict_rule(commit);
 		htable_row_states_read_from_file(commit->states, &commit->states_read, part->apply, part->writes);
 	}
@@ -173,12 +161,8 @@ load_spilled_states_of_batch(HtableCommit *commit)
 static void
 send_part(const HtableCommit *commit, const HtableCommitPart *part)
 {
-	ListCell   *lc;
-
-	foreach(lc, part->rows)
+	foreach_ptr(HtableRowChange, row, part->rows)
 	{
-		HtableRowChange *row = lfirst(lc);
-
 		if (row->outcome != HTABLE_ROW_SKIPPED)
 			row->outcome = HTABLE_ROW_SENT;
 	}
@@ -195,12 +179,9 @@ static void
 count_outcomes_of_part(Sending *sending, const HtableCommitPart *part)
 {
 	MemoryContext caller = MemoryContextSwitchTo(sending->commit->context);
-	ListCell   *lc;
 
-	foreach(lc, part->rows)
+	foreach_ptr(const HtableRowChange, row, part->rows)
 	{
-		const HtableRowChange *row = lfirst(lc);
-
 		if (row->outcome != HTABLE_ROW_SKIPPED)
 		{
 			sending->written++;
@@ -223,10 +204,8 @@ send_batch(Sending *sending)
 	htable_journal_save_current_entry();
 	foreach(lc, commit->shared)
 		send_part(commit, lfirst(lc));
-	foreach(lc, commit->shared)
+	foreach_ptr(const HtableCommitPart, part, commit->shared)
 	{
-		const HtableCommitPart *part = lfirst(lc);
-
 		htable_commit_report_add(part->apply, part->rows, false);
 		count_outcomes_of_part(sending, part);
 	}

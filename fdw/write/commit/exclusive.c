@@ -20,8 +20,6 @@
 static bool
 written_via_other_server_or_bulk(Oid serverid, const char *table_name)
 {
-	ListCell   *lc;
-
 	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL;
 		 pending = htable_next_table_with_changes(pending))
 	{
@@ -29,9 +27,9 @@ written_via_other_server_or_bulk(Oid serverid, const char *table_name)
 			strcmp(htable_pending_table_name(pending), table_name) == 0)
 			return true;
 	}
-	foreach(lc, htable_pending_bulk_loads())
+	foreach_ptr(HtablePendingBulkLoad, load, htable_pending_bulk_loads())
 	{
-		if (strcmp(((HtablePendingBulkLoad *) lfirst(lc))->table_name, table_name) == 0)
+		if (strcmp(load->table_name, table_name) == 0)
 			return true;
 	}
 	return false;

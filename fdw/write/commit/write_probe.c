@@ -87,14 +87,12 @@ finish_probe(WriteProbe *probe)
 static KindOfWrite *
 find_kind_of_write(const List *kinds, const rc_cell *cell)
 {
-	const ListCell *lc;
-
-	foreach(lc, kinds)
+	foreach_ptr(KindOfWrite, kind, kinds)
 	{
-		const rc_cell *other = &((KindOfWrite *) lfirst(lc))->cell;
+		const rc_cell *other = &kind->cell;
 
 		if ((other->type == RC_CELL_PUT) == (cell->type == RC_CELL_PUT) && rc_bytes_equal(other->family, cell->family))
-			return lfirst(lc);
+			return kind;
 	}
 	return NULL;
 }
@@ -135,11 +133,9 @@ List *
 htable_foresee_kinds_of_writes(const List *rows)
 {
 	List	   *kinds = NIL;
-	const ListCell *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(const HtableRowChange, row, rows)
 	{
-		const HtableRowChange *row = lfirst(lc);
 		const rc_netrow *net = &row->net;
 
 		for (const rc_net_cell *new = net->cells; new < net->cells + net->ncells; new++)
@@ -169,11 +165,10 @@ add_probe_of_kind(List *probes, const HtableApply *apply, const KindOfWrite *kin
 								htable_session_user(apply->connection), cell->type == RC_CELL_PUT,
 								Max(cell->value.len, SMALL_VALUE_BYTES), (int) cell->family.len, cell->family.data);
 	WriteProbe *probe;
-	ListCell   *lc;
 
-	foreach(lc, probes)
+	foreach_ptr(WriteProbe, item, probes)
 	{
-		if (((WriteProbe *) lfirst(lc))->apply == apply && strcmp(((WriteProbe *) lfirst(lc))->acceptance, name) == 0)
+		if (item->apply == apply && strcmp(item->acceptance, name) == 0)
 			return probes;
 	}
 	probe = palloc_object(WriteProbe);
@@ -186,12 +181,8 @@ add_probe_of_kind(List *probes, const HtableApply *apply, const KindOfWrite *kin
 List *
 htable_add_probes_of_kinds(List *probes, const HtableApply *apply, const List *kinds)
 {
-	const ListCell *lc;
-
-	foreach(lc, kinds)
+	foreach_ptr(const KindOfWrite, kind, kinds)
 	{
-		const KindOfWrite *kind = lfirst(lc);
-
 		probes = add_probe_of_kind(probes, apply, kind, true);
 		if (kind->cell.type == RC_CELL_PUT && kind->latest > htable_instant_now() + RC_MAX_CLOCK_SKEW_MS)
 			htable_probe_timestamp(apply->connection, apply->table_name, kind->row->key,

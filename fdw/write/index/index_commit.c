@@ -181,13 +181,13 @@ htable_indexes_remove_obsolete(void)
 
 	foreach(lc, htable_enable_commit_overlap ? xact.sets : NIL)
 		start_removals(lfirst(lc));
-	foreach(lc, xact.sets)
+	foreach_ptr(HtableIndexSet, set, xact.sets)
 	{
 		if (!htable_enable_commit_overlap)
-			start_removals(lfirst(lc));
-		while (await_removals(lfirst(lc)))
-			start_removals(lfirst(lc));
-		htable_session_set_deadline(((HtableIndexSet *) lfirst(lc))->connection);
+			start_removals(set);
+		while (await_removals(set))
+			start_removals(set);
+		htable_session_set_deadline(set->connection);
 	}
 }
 
@@ -272,12 +272,8 @@ htable_take_index_tables_in_doubt(void)
 void
 htable_refuse_if_indexes_in_doubt(Oid serverid, const char *table_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, xact.tables_in_doubt)
+	foreach_ptr(const HtableIndexTable, table, xact.tables_in_doubt)
 	{
-		const HtableIndexTable *table = lfirst(lc);
-
 		if (strcmp(table->indexed_table, table_name) == 0 &&
 			htable_compare_servers(serverid, table->serverid) != HTABLE_OTHER_CLUSTER)
 			ereport(ERROR,
@@ -297,13 +293,11 @@ htable_refuse_if_indexes_in_doubt(Oid serverid, const char *table_name)
 void
 htable_indexes_at_xact_end(bool committed)
 {
-	ListCell   *lc;
-
 	if (likely(xact.context == NULL))
 		return;
-	foreach(lc, committed ? xact.sets : NIL)
+	foreach_ptr(HtableIndexSet, set, committed ? xact.sets : NIL)
 	{
-		htable_foreach_index(each, (HtableIndexSet *) lfirst(lc))
+		htable_foreach_index(each, set)
 		{
 			if (each->obsolete != NULL)
 				htable_temp_close(each->obsolete);

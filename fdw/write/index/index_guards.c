@@ -82,22 +82,17 @@ cluster_has_index_table(HtableConnection *connection, Oid relid, const char *nam
 Oid
 htable_table_with_other_index(HtableConnection *connection, const char *table_name, Oid writer)
 {
-	ListCell   *lc;
-	ListCell   *index;
-
-	foreach(lc, htable_indexed_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_indexed_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
 		const char *maintained;
 
 		if (table->relid == writer || strcmp(table->table_name, table_name) != 0 ||
 			htable_compare_cluster(htable_cluster_of(connection, table_name), table->serverid) == HTABLE_OTHER_CLUSTER)
 			continue;
 		maintained = OidIsValid(writer) ? htable_table_options(writer)->index_definitions : NULL;
-		foreach(index, htable_built_indexes(htable_index_definitions_read(table->definitions)))
+		foreach_ptr(const HtableIndexDefinition, definition,
+					htable_built_indexes(htable_index_definitions_read(table->definitions)))
 		{
-			const HtableIndexDefinition *definition = lfirst(index);
-
 			if ((maintained == NULL || strstr(maintained, definition->id) == NULL) &&
 				cluster_has_index_table(connection, table->relid, htable_index_table_name(table_name, definition)))
 				return table->relid;
@@ -133,12 +128,10 @@ htable_holds_lock(Oid relid, LOCKMODE mode)
 bool
 htable_has_own_indexes(Oid relid, const char *table_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_indexed_tables())
+	foreach_ptr(HtableIndexedTable, table, htable_indexed_tables())
 	{
-		if (((HtableIndexedTable *) lfirst(lc))->relid == relid)
-			return strcmp(((HtableIndexedTable *) lfirst(lc))->table_name, table_name) == 0;
+		if (table->relid == relid)
+			return strcmp(table->table_name, table_name) == 0;
 	}
 	return false;
 }
@@ -166,11 +159,9 @@ void
 htable_exclude_other_writers(Oid relid, const char *table_name, bool are_locked)
 {
 	Oid			serverid = GetForeignServerIdByRelId(relid);
-	ListCell   *lc;
 
-	foreach(lc, htable_foreign_tables_naming(serverid, table_name))
+	foreach_oid(other, htable_foreign_tables_naming(serverid, table_name))
 	{
-		Oid			other = lfirst_oid(lc);
 		HtableClusterMatch match = other == relid || !htable_is_writable(other) ? HTABLE_OTHER_CLUSTER :
 			htable_compare_servers(serverid, GetForeignServerIdByRelId(other));
 
@@ -187,12 +178,9 @@ htable_refuse_second_writer(Oid relid, const char *table_name)
 {
 	Oid			serverid = GetForeignServerIdByRelId(relid);
 	Oid			indexed = InvalidOid;
-	ListCell   *lc;
 
-	foreach(lc, htable_indexed_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_indexed_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (table->relid != relid && strcmp(table->table_name, table_name) == 0 &&
 			htable_compare_servers(serverid, table->serverid) == HTABLE_SAME_ADDRESS)
 			indexed = table->relid;

@@ -25,12 +25,11 @@ without_indexed_domains(HtableMapping *table, List *definitions)
 	HtableMapping *plain;
 	Relation	rel;
 	ListCell   *definition;
-	ListCell   *lc;
 
 	foreach(definition, definitions)
 	{
-		foreach(lc, htable_indexed_columns(table, lfirst(definition)))
-			has_domain |= get_typtype(((HtableColumn *) lfirst(lc))->typid) == TYPTYPE_DOMAIN;
+		foreach_ptr(HtableColumn, column, htable_indexed_columns(table, lfirst(definition)))
+			has_domain |= get_typtype(column->typid) == TYPTYPE_DOMAIN;
 	}
 	if (!has_domain)
 		return table;
@@ -57,7 +56,6 @@ htable_index_set_open(HtableConnection *connection, HtableMapping *table, List *
 		const HtableIndexDefinition *definition = list_nth(definitions, set->n);
 		const char *obstacle;
 		HtableIndex *index = set->indexes[set->n].index = htable_make_own_index(set->table, definition, &obstacle);
-		ListCell   *lc;
 
 		if (index == NULL)
 			ereport(ERROR,
@@ -66,10 +64,10 @@ htable_index_set_open(HtableConnection *connection, HtableMapping *table, List *
 					 errdetail_internal("%s", obstacle),
 					 errhint(HTABLE_REINDEX_HINT)));
 		set->has_unique |= definition->is_unique;
-		foreach(lc, index->columns)
+		foreach_ptr(HtableColumn, column, index->columns)
 		{
-			if (((HtableColumn *) lfirst(lc))->kind == HTABLE_COLUMN_CELL)
-				set->cells = list_append_unique_ptr(set->cells, lfirst(lc));
+			if (column->kind == HTABLE_COLUMN_CELL)
+				set->cells = list_append_unique_ptr(set->cells, column);
 		}
 	}
 	return set;
@@ -102,7 +100,6 @@ void
 htable_indexes_widen_lookup(const HtableIndexSet *set, HtableMultiGet *get)
 {
 	rc_net_families asked = {false, get->families, get->nfamilies};
-	ListCell   *lc;
 
 	get->nqualifiers = 0;
 	get->denied = NULL;
@@ -111,10 +108,8 @@ htable_indexes_widen_lookup(const HtableIndexSet *set, HtableMultiGet *get)
 		if (!rc_netrow_has_family(&asked, set->table->families[i]))
 			get->nfamilies = 0;
 	}
-	foreach(lc, set->cells)
+	foreach_ptr(HtableColumn, column, set->cells)
 	{
-		HtableColumn *column = lfirst(lc);
-
 		if (!rc_netrow_has_family(&get->used, column->family))
 			get->used.n = 0;
 		get->but_values_of = lappend(get->but_values_of, &column->qualifier);
@@ -130,16 +125,13 @@ htable_indexed_cells(const HtableIndexSet *set, const rc_row *row)
 	rc_cell    *cells = palloc_array(rc_cell, list_length(set->cells));
 	rc_row		indexed = {.cells = cells};
 	rc_row	   *copy = NULL;
-	ListCell   *lc;
 
 	for (const rc_cell *cell = row->cells; cell < row->cells + row->ncells; cell++)
 	{
 		if (copy == NULL && htable_mapping_reads_family(set->table, cell->family))
 			copy = palloc0_object(rc_row);
-		foreach(lc, indexed.ncells < list_length(set->cells) ? set->cells : NIL)
+		foreach_ptr(const HtableColumn, column, indexed.ncells < list_length(set->cells) ? set->cells : NIL)
 		{
-			const HtableColumn *column = lfirst(lc);
-
 			if (rc_bytes_equal(cell->qualifier, column->qualifier) && rc_bytes_equal(cell->family, column->family))
 			{
 				cells[indexed.ncells++] = *cell;

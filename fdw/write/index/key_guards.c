@@ -111,13 +111,12 @@ has_keys(Oid relid, bool only_referenced)
 {
 	List	   *triggers = htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX);
 	List	   *names = NIL;
-	ListCell   *lc;
 
-	foreach(lc, list_concat(triggers, read_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny)))
-		names = lappend(names, ((HtableStoredTrigger *) lfirst(lc))->name);
-	foreach(lc, names)
+	foreach_ptr(HtableStoredTrigger, trigger,
+				list_concat(triggers, read_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny)))
+		names = lappend(names, trigger->name);
+	foreach_ptr(const char, name, names)
 	{
-		const char *name = lfirst(lc);
 		const char *from = psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, name);
 
 		if (htable_list_has_name(names, from) ? !only_referenced :
@@ -137,12 +136,9 @@ tables_with_keys(HtableConnection *connection, const char *table_name, Oid excep
 {
 	List	   *found = NIL;
 	bool		has_dropped = false;
-	ListCell   *lc;
 
-	foreach(lc, htable_exclusive_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_exclusive_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (table->relid == except || strcmp(table->table_name, table_name) != 0 ||
 			!has_keys(table->relid, only_referenced) ||
 			htable_compare_cluster(htable_cluster_of(connection, table_name), table->serverid) == HTABLE_OTHER_CLUSTER)
@@ -164,11 +160,10 @@ tables_with_keys(HtableConnection *connection, const char *table_name, Oid excep
 void
 htable_fkeys_before_write(HtableConnection *connection, Relation rel, const char *table_name, HtableWriteMode mode)
 {
-	ListCell   *lc;
-
-	foreach(lc, tables_with_keys(connection, table_name, RelationGetRelid(rel), false,
-								 mode != HTABLE_WRITE_TRANSACTION))
-		refuse_bypass(lfirst_oid(lc), rel,
+	foreach_oid(key_oid,
+				tables_with_keys(connection, table_name, RelationGetRelid(rel), false,
+				mode != HTABLE_WRITE_TRANSACTION))
+		refuse_bypass(key_oid, rel,
 					  psprintf("Foreign table \"%s\" writes the same HBase table.", RelationGetRelationName(rel)));
 	if (mode != HTABLE_WRITE_TRANSACTION && rel->rd_rel->relhastriggers && has_keys(RelationGetRelid(rel), false))
 		refuse_bypass(RelationGetRelid(rel), rel, "Only write mode \"transaction\" can undo a violation.");
@@ -178,23 +173,20 @@ void
 htable_fkeys_before_truncate(HtableConnection *connection, Relation rel)
 {
 	const char *table_name = htable_hbase_table_of(RelationGetRelid(rel));
-	ListCell   *lc;
 
-	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, true, true))
-		refuse_bypass(lfirst_oid(lc), rel, "TRUNCATE would leave the referring rows, unlike DELETE.");
+	foreach_oid(key_oid, tables_with_keys(connection, table_name, InvalidOid, true, true))
+		refuse_bypass(key_oid, rel, "TRUNCATE would leave the referring rows, unlike DELETE.");
 }
 
 void
 htable_fkeys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family)
 {
-	ListCell   *lc;
-
-	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, false, true))
+	foreach_oid(key_oid, tables_with_keys(connection, table_name, InvalidOid, false, true))
 	{
-		table_close(table_open(lfirst_oid(lc), AccessShareLock), NoLock);
-		if (htable_mapping_reads_family(htable_mapping_make(lfirst_oid(lc)), family))
-			refuse_bypass(lfirst_oid(lc), NULL, "A TTL or the loss of a column family removes rows without checks.");
-		if (read_triggers(lfirst_oid(lc), HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
+		table_close(table_open(key_oid, AccessShareLock), NoLock);
+		if (htable_mapping_reads_family(htable_mapping_make(key_oid), family))
+			refuse_bypass(key_oid, NULL, "A TTL or the loss of a column family removes rows without checks.");
+		if (read_triggers(key_oid, HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot drop a family or set a TTL in HBase table \"%s\" after a change of its "
@@ -208,11 +200,9 @@ htable_fkeys_before_family_loss(HtableConnection *connection, const char *table_
 void
 htable_fkeys_before_drop(HtableConnection *connection, const char *table_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, tables_with_keys(connection, table_name, InvalidOid, true, true))
+	foreach_oid(key_oid, tables_with_keys(connection, table_name, InvalidOid, true, true))
 		ereport(WARNING,
 				(errmsg("rows that refer to foreign table \"%s\" lose their referenced rows",
-						get_rel_name(lfirst_oid(lc))),
+						get_rel_name(key_oid)),
 				 errhint("Drop the foreign keys, which the view htable_foreign_keys lists.")));
 }

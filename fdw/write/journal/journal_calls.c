@@ -138,10 +138,9 @@ static Datum
 tables_of_redo_entry(const HtableRedoEntry *entry)
 {
 	ArrayBuildState *tables = initArrayResult(TEXTOID, CurrentMemoryContext, false);
-	ListCell   *lc;
 
-	foreach(lc, htable_redo_tables_of(entry))
-		accumArrayResult(tables, CStringGetTextDatum(htable_host_text(((HtableRedoTarget *) lfirst(lc))->table_name)),
+	foreach_ptr(HtableRedoTarget, target, htable_redo_tables_of(entry))
+		accumArrayResult(tables, CStringGetTextDatum(htable_host_text(target->table_name)),
 						 false, TEXTOID, CurrentMemoryContext);
 	return makeArrayResult(tables, CurrentMemoryContext);
 }
@@ -313,11 +312,9 @@ emit_journal_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 	MemoryContext row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal row",
 													  ALLOCSET_DEFAULT_SIZES);
 	VisibleColumns	visibility = visible_columns_of_table(InvalidOid);
-	ListCell   *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(const HtableJournalRow, row, rows)
 	{
-		const HtableJournalRow *row = lfirst(lc);
 		MemoryContext caller;
 
 		if (row->item.relation != visibility.relid)
@@ -447,13 +444,11 @@ journal_rows_or_raise(const HtableIncompleteCommit *kept)
 static bool
 role_may_write_table(Oid relid, AclMode operation)
 {
-	ListCell   *lc;
-
-	foreach(lc, lcons_oid(relid, htable_partition_ancestors(relid)))
+	foreach_oid(oid, lcons_oid(relid, htable_partition_ancestors(relid)))
 	{
-		if (pg_class_aclcheck(lfirst_oid(lc), GetUserId(), operation) == ACLCHECK_OK &&
-			check_enable_rls(lfirst_oid(lc), InvalidOid, true) != RLS_ENABLED &&
-			htable_may_name_partition(lfirst_oid(lc), GetUserId(), operation, false))
+		if (pg_class_aclcheck(oid, GetUserId(), operation) == ACLCHECK_OK &&
+			check_enable_rls(oid, InvalidOid, true) != RLS_ENABLED &&
+			htable_may_name_partition(oid, GetUserId(), operation, false))
 			return true;
 	}
 	return false;
@@ -692,11 +687,9 @@ tables_of_journal_entry(const HtableIncompleteCommit *kept)
 static void
 log_gaps(const List *targets, const char *what)
 {
-	const ListCell *lc;
-
-	foreach(lc, RecoveryInProgress() ? NIL : targets)
-		htable_backup_log_gap(((HtableRedoTarget *) lfirst(lc))->serverid,
-							  ((HtableRedoTarget *) lfirst(lc))->table_name, what, true);
+	foreach_ptr(HtableRedoTarget, target, RecoveryInProgress() ? NIL : targets)
+		htable_backup_log_gap(target->serverid,
+							  target->table_name, what, true);
 }
 
 List *
@@ -708,8 +701,8 @@ htable_journal_finish_entry(HtableIncompleteCommit **entry, HtableJournalWriter 
 
 	if (why_commit_cannot_be_finished(kept) != NULL)
 		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, why_commit_cannot_be_finished(kept));
-	foreach(lc, tables_of_journal_entry(kept))
-		htable_fence_change(((HtableRedoTarget *) lfirst(lc))->serverid, ((HtableRedoTarget *) lfirst(lc))->table_name);
+	foreach_ptr(HtableRedoTarget, target, tables_of_journal_entry(kept))
+		htable_fence_change(target->serverid, target->table_name);
 	foreach(lc, rows)
 		check_role_may_write_row(kept, lfirst(lc), is_authorized);
 	/* TRUNCATE locks in the same order: its table, and then the entry. */

@@ -234,12 +234,9 @@ static List *
 select_unwritten_rows(List *rows)
 {
 	List	   *missing = NIL;
-	ListCell   *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(HtableJournalRow, row, rows)
 	{
-		HtableJournalRow *row = lfirst(lc);
-
 		if (row->outcome == RC_JOURNAL_NOT_WRITTEN)
 			missing = lappend(missing, row);
 		else
@@ -270,12 +267,8 @@ look_up_missing_rows(HtableApply *apply, List *rows)
 static void
 warn_if_commit_is_old(const char *table_name, const List *missing)
 {
-	const ListCell *lc;
-
-	foreach(lc, missing)
+	foreach_ptr(const HtableJournalRow, row, missing)
 	{
-		const HtableJournalRow *row = lfirst(lc);
-
 		if (row->replaced.ncells > 0 || htable_instant_now() - row->change.stamped_at < OLD_COMMIT_WARNING_AGE_MS)
 			continue;
 		ereport(WARNING,
@@ -297,9 +290,9 @@ without_superseded_key_updates(List *missing, const List *rows)
 	bool		lacks_half = false;
 	ListCell   *lc;
 
-	foreach(lc, rows)
-		lacks_half |= ((HtableJournalRow *) lfirst(lc))->outcome == RC_JOURNAL_SUPERSEDED &&
-			((HtableJournalRow *) lfirst(lc))->recorded.emptied.all;
+	foreach_ptr(HtableJournalRow, row, rows)
+		lacks_half |= row->outcome == RC_JOURNAL_SUPERSEDED &&
+			row->recorded.emptied.all;
 	foreach(lc, lacks_half ? missing : NIL)
 	{
 		if (((HtableJournalRow *) lfirst(lc))->recorded.emptied.all)
@@ -340,7 +333,6 @@ prepare_indexes_for_rows(const HtableApply *apply, List *rows)
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
 	rc_netrow **changes = palloc0_array(rc_netrow *, n);
 	ErrorData  *taken;
-	ListCell   *lc;
 
 	for (int i = 0, j = 0; i < n; i++)
 	{
@@ -353,22 +345,19 @@ prepare_indexes_for_rows(const HtableApply *apply, List *rows)
 		return;
 	taken->hint = "A later transaction has taken the value. Change its row, and finish the commit if it remains.";
 	ThrowErrorData(taken);
-	foreach(lc, select_unwritten_rows(rows))
-		((HtableJournalRow *) lfirst(lc))->outcome = RC_JOURNAL_SUPERSEDED;
+	foreach_ptr(HtableJournalRow, row, select_unwritten_rows(rows))
+		row->outcome = RC_JOURNAL_SUPERSEDED;
 }
 
 static void
 write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 {
 	List	   *missing = without_superseded_key_updates(select_unwritten_rows(rows), rows);
-	ListCell   *lc;
 
 	warn_if_commit_is_old(apply->table_name, missing);
 	htable_store_images_of_late_rows(apply, missing);
-	foreach(lc, missing)
+	foreach_ptr(HtableJournalRow, row, missing)
 	{
-		HtableJournalRow *row = lfirst(lc);
-
 		Assert(*row->progress != RC_JOURNAL_WRITTEN && *row->progress != RC_JOURNAL_LOCKED);
 		Assert(!htable_journal_item_is_key_range(&row->item));
 		row->change.outcome = HTABLE_ROW_SENT;
@@ -377,10 +366,8 @@ write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 	htable_journal_update_entry_file(kept);
 	htable_apply_start_sending_rows(apply, missing, false);
 	htable_apply_wait_until_written(apply);
-	foreach(lc, rows)
+	foreach_ptr(HtableJournalRow, row, rows)
 	{
-		HtableJournalRow *row = lfirst(lc);
-
 		if (row->change.outcome == HTABLE_ROW_WRITTEN)
 			row->outcome = *row->progress = RC_JOURNAL_WRITTEN;
 	}
@@ -465,8 +452,8 @@ process_table_reporting_errors(TableRecoveryTask *visit)
 		return;
 	error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : visit->elevel;
 	ThrowErrorData(error);
-	for (int i = 0; i < list_length(visit->rows); i++)
-		((HtableJournalRow *) list_nth(visit->rows, i))->outcome = RC_JOURNAL_UNKNOWN;
+	foreach_ptr(HtableJournalRow, row, visit->rows)
+		row->outcome = RC_JOURNAL_UNKNOWN;
 }
 
 /* ---- all rows ---- */
@@ -485,12 +472,8 @@ items_have_same_table_and_writer(const rc_journal_item *a, const rc_journal_item
 static void
 process_rows_table_by_table(List *rows, int wanted, TableRecoveryTask visit)
 {
-	ListCell   *lc;
-
-	foreach(lc, rows)
+	foreach_ptr(HtableJournalRow, row, rows)
 	{
-		HtableJournalRow *row = lfirst(lc);
-
 		if (htable_journal_item_is_key_range(&row->item) || (wanted & 1 << *row->progress) == 0)
 			continue;
 		if (visit.rows != NIL &&
@@ -521,15 +504,12 @@ rows_writable_given_key_updates(List *rows)
 	List	   *moved = NIL;
 	bool		old_is_absent = false;
 	bool		new_is_missing = false;
-	ListCell   *lc;
 
-	foreach(lc, rows)
-		moved = ((HtableJournalRow *) lfirst(lc))->recorded.emptied.all ? lappend(moved, lfirst(lc)) : moved;
+	foreach_ptr(HtableJournalRow, item, rows)
+		moved = item->recorded.emptied.all ? lappend(moved, item) : moved;
 	process_rows_table_by_table(moved, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {.elevel = ERROR});
-	foreach(lc, without_superseded_key_updates(list_copy(moved), moved))
+	foreach_ptr(const HtableJournalRow, row, without_superseded_key_updates(list_copy(moved), moved))
 	{
-		const HtableJournalRow *row = lfirst(lc);
-
 		old_is_absent |= row->recorded.ncells == 0 && row->outcome == RC_JOURNAL_WRITTEN &&
 			(*row->progress == RC_JOURNAL_UNKNOWN || row->was_looked_up);
 		new_is_missing |= row->recorded.ncells > 0 && row->outcome == RC_JOURNAL_NOT_WRITTEN;

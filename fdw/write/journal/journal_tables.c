@@ -79,13 +79,11 @@ look_up_and_store_outcomes(void *arg)
 	HtableIncompleteCommit *kept = htable_journal_read_entry(write->id, true);
 	List	   *unknown = NIL;
 	bool		has_all = true;
-	ListCell   *lc;
 
 	if (kept == NULL || kept->is_finished || kept->entry.lookup != RC_JOURNAL_LOOKUP_DUE)
 		return false;
-	foreach(lc, htable_journal_parse_rows(kept))
+	foreach_ptr(HtableJournalRow, row, htable_journal_parse_rows(kept))
 	{
-		HtableJournalRow *row = lfirst(lc);
 		rc_journal_item *item = &row->item;
 
 		if (*row->progress != RC_JOURNAL_UNKNOWN || htable_journal_item_is_key_range(item))
@@ -100,10 +98,8 @@ look_up_and_store_outcomes(void *arg)
 		unknown = lappend(unknown, row);
 	}
 	htable_journal_look_up_outcomes(unknown, LOG_SERVER_ONLY);
-	foreach(lc, unknown)
+	foreach_ptr(HtableJournalRow, row, unknown)
 	{
-		HtableJournalRow *row = lfirst(lc);
-
 		has_all &= row->outcome != RC_JOURNAL_UNKNOWN;
 		if (row->outcome != RC_JOURNAL_SUPERSEDED)
 			*row->progress = row->outcome;

@@ -40,7 +40,6 @@ next_measured_row(PlanState *subplan)
 {
 	BatchBytes *batch = htable_registry_find(&statements, subplan);
 	TupleTableSlot *slot;
-	ListCell   *lc;
 
 	slot = batch->next_row(subplan);
 	if (TupIsNull(slot))
@@ -52,10 +51,8 @@ next_measured_row(PlanState *subplan)
 	if (batch->bytes <= HTABLE_MAX_BATCH_BYTES)
 		return slot;
 	batch->bytes = 0;
-	foreach(lc, subplan->state->es_insert_pending_result_relations)
+	foreach_ptr(ResultRelInfo, relinfo, subplan->state->es_insert_pending_result_relations)
 	{
-		ResultRelInfo *relinfo = lfirst(lc);
-
 		/* With a size of 1, the next row would overtake the buffered one. */
 		if (htable_is_ours(relinfo->ri_FdwRoutine))
 			relinfo->ri_BatchSize = Max(relinfo->ri_NumSlots, 2);

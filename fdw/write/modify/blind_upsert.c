@@ -335,11 +335,10 @@ htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, in
 		.keys = keys,.denied = &denied,.options = modify->mapping->options,.take = keep_stored_bytes_of_row,
 		.ctx = &(ProposedRows) {insert, distinct},.mapping = modify->mapping
 	};
-	ListCell   *lc;
 
-	foreach(lc, insert->spelled_columns)
+	foreach_ptr(HtableColumn, column, insert->spelled_columns)
 		columns[get.ncolumns++] = (rc_column) {
-			((HtableColumn *) lfirst(lc))->family, ((HtableColumn *) lfirst(lc))->qualifier
+			column->family, column->qualifier
 		};
 	for (int i = 0; i < n; i++)
 	{

@@ -162,13 +162,10 @@ reread_stale_rows(CurrentRows *rows, Candidate *first)
 	uint64		now = htable_write_clock();
 	const rc_row *found;
 	int			n;
-	ListCell   *lc;
 
 	keys[0] = first->stored.key;
-	foreach(lc, rows->batch)
+	foreach_ptr(Candidate, row, rows->batch)
 	{
-		Candidate  *row = lfirst(lc);
-
 		if (row->modify != first->modify || !may_be_stale(row))
 			continue;
 		keys[list_length(stale)] = row->stored.key;
@@ -178,10 +175,8 @@ reread_stale_rows(CurrentRows *rows, Candidate *first)
 	qsort(keys, list_length(stale), sizeof(rc_bytes), htable_bytes_order);
 	n = (int) qunique(keys, list_length(stale), sizeof(rc_bytes), htable_bytes_order);
 	found = htable_reread_rows(first->stored.reader, keys, n);
-	foreach(lc, stale)
+	foreach_ptr(Candidate, row, stale)
 	{
-		Candidate  *row = lfirst(lc);
-
 		row->reread = bsearch(&row->stored.key, found, n, sizeof(rc_row), htable_bytes_order);
 		row->read_at = now;
 	}
@@ -195,11 +190,9 @@ reread_stale_rows(CurrentRows *rows, Candidate *first)
 static bool
 sets_new_key(const HtableModify *modify, TupleTableSlot *slot)
 {
-	ListCell   *lc;
-
-	foreach(lc, modify->change->assigned)
+	foreach_int(number, modify->change->assigned)
 	{
-		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), lfirst_int(lc) - 1);
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), number - 1);
 		const HtableColumn *column = htable_mapping_column(modify->mapping, att->attnum);
 		NullableDatum old;
 		NullableDatum new;
@@ -208,7 +201,7 @@ sets_new_key(const HtableModify *modify, TupleTableSlot *slot)
 			continue;
 		old.value = GetAttributeByNum(DatumGetHeapTupleHeader(junk_value(slot, modify->change->row_attno)), att->attnum,
 									  &old.isnull);
-		new.value = slot_getattr(slot, foreach_current_index(lc) + 1, &new.isnull);
+		new.value = slot_getattr(slot, foreach_current_index(number) + 1, &new.isnull);
 		if (old.isnull || new.isnull ? old.isnull != new.isnull :
 			!datum_image_eq(old.value, new.value, att->attbyval, att->attlen))
 			return true;

@@ -59,11 +59,9 @@ htableEndDirectModify(ForeignScanState *node)
 static void
 find_predicate_columns(HtableScan *scan, HtableDirect *direct)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_plan_item(&scan->desc, HTABLE_PRIVATE_CELL_CONDS))
+	foreach_ptr(List, item, htable_plan_item(&scan->desc, HTABLE_PRIVATE_CELL_CONDS))
 	{
-		HtableColumn *column = htable_mapping_column(scan->desc.mapping, intVal(lsecond((List *) lfirst(lc))));
+		HtableColumn *column = htable_mapping_column(scan->desc.mapping, intVal(lsecond(item)));
 
 		column->never_mob = true;
 		direct->tested = bms_add_member(direct->tested, column->attnum);

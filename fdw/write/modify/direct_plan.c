@@ -151,11 +151,8 @@ expr_must_run_per_row(Node *node, void *context)
 static bool
 cell_quals_are_all_equalities(const ForeignScan *scan, const HtableMapping *mapping)
 {
-	ListCell   *lc;
-
-	foreach(lc, (List *) list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS))
+	foreach_ptr(List, cond, (List *) list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS))
 	{
-		List	   *cond = lfirst(lc);
 		const HtableColumn *column;
 
 		/* The member of a map has a column only in the scan's own mapping. */
@@ -187,12 +184,8 @@ equality_fixes_row_key(const HtableMapping *mapping)
 static void
 replace_assignments_with_nulls(ForeignScan *scan)
 {
-	ListCell   *lc;
-
-	foreach(lc, scan->scan.plan.targetlist)
+	foreach_node(TargetEntry, tle, scan->scan.plan.targetlist)
 	{
-		TargetEntry *tle = lfirst_node(TargetEntry, lc);
-
 		if (!tle->resjunk)
 			tle->expr = (Expr *) makeNullConst(exprType((Node *) tle->expr), exprTypmod((Node *) tle->expr),
 												exprCollation((Node *) tle->expr));

@@ -98,12 +98,10 @@ static List *
 find_zero_or_nan_key_columns(const HtableModify *modify, TupleTableSlot *row)
 {
 	List	   *parts = NIL;
-	const ListCell *lc;
 
 	slot_getallattrs(row);
-	foreach(lc, modify->insert->float_keys)
+	foreach_ptr(HtableColumn, column, modify->insert->float_keys)
 	{
-		HtableColumn *column = lfirst(lc);
 		double		value;
 
 		if (row->tts_isnull[column->attnum - 1])
@@ -121,13 +119,10 @@ check_zero_and_nan_key_parts(HtableModify *modify, TupleTableSlot *proposed, Lis
 {
 	rc_bytes	own = htable_encode_slot_key(modify->mapping, proposed);
 	TupleTableSlot *row = MakeSingleTupleTableSlot(proposed->tts_tupleDescriptor, &TTSOpsVirtual);
-	const ListCell *lc;
 
 	ExecCopySlot(row, proposed);
-	foreach(lc, signed_parts)
+	foreach_ptr(const HtableColumn, column, signed_parts)
 	{
-		const HtableColumn *column = lfirst(lc);
-
 		if (!rc_bytes_equal(own, row_key_with_value(modify, row, column,
 													column_value_as_double(row, column) == 0 ? 0.0 : get_float8_nan())))
 			refuse_ambiguous_float_key(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, "

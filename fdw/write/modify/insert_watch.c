@@ -165,11 +165,8 @@ end_batches_of_table(Oid relid, CommandId command)
 void
 htable_end_batches_before_query(const PlannedStmt *statement, CommandId command)
 {
-	ListCell   *lc;
-
-	foreach(lc, command > FirstCommandId ? statement->rtable : NIL)
+	foreach_ptr(const RangeTblEntry, table, command > FirstCommandId ? statement->rtable : NIL)
 	{
-		const RangeTblEntry *table = lfirst(lc);
 		rc_bytes	key = htable_bytes_view(&table->relid, sizeof(Oid));
 		HtableKeyEntry *use;
 

@@ -58,11 +58,9 @@ htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mo
 bool
 htable_has_other_writable_table(const HtableMapping *mapping)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_foreign_tables_naming(mapping->serverid, mapping->table_name))
+	foreach_oid(oid, htable_foreign_tables_naming(mapping->serverid, mapping->table_name))
 	{
-		if (lfirst_oid(lc) != mapping->relid && htable_is_writable(lfirst_oid(lc)))
+		if (oid != mapping->relid && htable_is_writable(oid))
 			return true;
 	}
 	return false;
@@ -90,14 +88,12 @@ encode_columns(const HtableMapping *mapping, const HtablePackedCell *cell, Tuple
 			   const rc_phoenix_row *old, rc_bytes *elements)
 {
 	StringInfoData all;
-	ListCell   *lc;
 
 	initStringInfo(&all);
 	/* The buffer may move, so the data are offsets at first.  None is 0, which means an absent element. */
 	appendStringInfoChar(&all, RC_PHOENIX_ROW_FIRST_BYTE);
-	foreach(lc, cell->columns)
+	foreach_ptr(HtableColumn, column, cell->columns)
 	{
-		HtableColumn *column = lfirst(lc);
 		rc_bytes   *element = &elements[column->element - 1];
 		Datum		value = slot->tts_values[column->attnum - 1];
 		int			begin = all.len;
@@ -163,12 +159,9 @@ pad_to_positions(const HtableMapping *mapping, const HtablePackedCell *cell, rc_
 {
 	size_t		offset = 1;
 	int			i = 0;
-	ListCell   *lc;
 
-	foreach(lc, cell->positioned)
+	foreach_ptr(const HtableColumn, column, cell->positioned)
 	{
-		const HtableColumn *column = lfirst(lc);
-
 		while (i < column->element - 1)
 			offset += elements[i++].len;
 		if (offset < column->position && i > 0 && elements[i - 1].data == NULL)
@@ -296,12 +289,9 @@ overwrites_element(const HtableMapping *writer, const List *written, CmdType ope
 {
 	bool		has_elements = false;
 	bool		has_this_element = false;
-	ListCell   *lc;
 
-	foreach(lc, written)
+	foreach_ptr(const HtableColumn, column, written)
 	{
-		const HtableColumn *column = lfirst(lc);
-
 		if (!htable_column_shows_cell(column, other->family, other->qualifier))
 			continue;
 		if (!htable_column_is_packed(column) || may_shift_element(column, other))
@@ -320,17 +310,15 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 	bool		refuses = has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
 	const List *written = columns_with_dropped_elements(writer);
 	const HtableMapping *packed;
-	ListCell   *lc;
 
 	if (refuses)
 		LockRelationOid(relid, AccessShareLock);
 	else if (!ConditionalLockRelationOid(relid, AccessShareLock))
 		return;
 	packed = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	foreach(lc, packed != NULL && packed->options->exclusive ? columns_with_dropped_elements(packed) : NIL)
+	foreach_ptr(const HtableColumn, column,
+				packed != NULL && packed->options->exclusive ? columns_with_dropped_elements(packed) : NIL)
 	{
-		const HtableColumn *column = lfirst(lc);
-
 		if (!htable_column_is_packed(column) || !overwrites_element(writer, written, operation, column))
 			continue;
 		ereport(refuses ? ERROR : WARNING,
@@ -348,16 +336,14 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 void
 htable_protect_packed_tables(HtableConnection *connection, const HtableMapping *writer, CmdType operation)
 {
-	ListCell   *lc;
-
 	/* A moved table defines its cell.  Another declaration may still have its dropped columns. */
 	if (operation == CMD_DELETE || (writer->is_packed && writer->options->local_definition != NULL))
 		return;
-	foreach(lc, htable_other_exclusive_tables(writer->relid, writer->table_name))
+	foreach_oid(table_oid, htable_other_exclusive_tables(writer->relid, writer->table_name))
 	{
-		if (htable_has_relation(lfirst_oid(lc)) && htable_foreign_table_has_elements(lfirst_oid(lc)) &&
+		if (htable_has_relation(table_oid) && htable_foreign_table_has_elements(table_oid) &&
 			htable_compare_cluster(htable_cluster_of(connection, writer->table_name),
-								   GetForeignServerIdByRelId(lfirst_oid(lc))) != HTABLE_OTHER_CLUSTER)
-			check_against_packed_table(writer, operation, lfirst_oid(lc));
+								   GetForeignServerIdByRelId(table_oid)) != HTABLE_OTHER_CLUSTER)
+			check_against_packed_table(writer, operation, table_oid);
 	}
 }

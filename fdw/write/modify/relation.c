@@ -212,12 +212,9 @@ htable_returns_column(List *returning, AttrNumber attnum)
 	List	   *vars = pull_var_clause((Node *) returning,
 									   PVC_RECURSE_AGGREGATES | PVC_RECURSE_WINDOWFUNCS |
 									   PVC_RECURSE_PLACEHOLDERS);
-	ListCell   *lc;
 
-	foreach(lc, vars)
+	foreach_node(Var, var, vars)
 	{
-		Var		   *var = lfirst_node(Var, lc);
-
 		if (var->varattno == attnum || var->varattno == 0)
 			return true;
 	}

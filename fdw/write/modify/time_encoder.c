@@ -94,12 +94,8 @@ check_as_of(const HtableMapping *mapping, TupleTableSlot *slot)
 void
 htable_encode_times(const HtableMapping *mapping, const HtableTimeColumns *times, TupleTableSlot *slot, HtableRow *row)
 {
-	ListCell   *lc;
-
-	foreach(lc, times->unix_times)
+	foreach_ptr(const HtableColumn, column, times->unix_times)
 	{
-		const HtableColumn *column = lfirst(lc);
-
 		if (htable_is_given(column, slot) &&
 			htable_value_suggests_finer_unit(column->codec, slot->tts_values[column->attnum - 1]))
 			raise_unreadable_time(column);

@@ -77,23 +77,20 @@ has_trigger_for_events(Oid relid, int events)
 bool
 htable_statement_has_triggers(EState *estate)
 {
-	ListCell   *lc;
-
-	foreach(lc, estate->es_range_table)
+	foreach_node(RangeTblEntry, rte, estate->es_range_table)
 	{
-		const RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
 		bool		is_partitioned = rte->relkind == RELKIND_PARTITIONED_TABLE;
 		int			events;
-		ListCell   *lc2;
 
 		if (rte->rtekind != RTE_RELATION || rte->rellockmode != RowExclusiveLock)
 			continue;
 		events = trigger_events_of(estate->es_plannedstmt, is_partitioned);
 		/* The range table does not list the partitions that rows are routed to. */
-		foreach(lc2, is_partitioned && (events & TRIGGER_TYPE_INSERT) ? find_all_inheritors(rte->relid, NoLock, NULL) :
-				list_make1_oid(rte->relid))
+		foreach_oid(oid,
+					is_partitioned && (events & TRIGGER_TYPE_INSERT) ? find_all_inheritors(rte->relid, NoLock, NULL) :
+					list_make1_oid(rte->relid))
 		{
-			if (has_trigger_for_events(lfirst_oid(lc2), events))
+			if (has_trigger_for_events(oid, events))
 				return true;
 		}
 	}

@@ -39,12 +39,11 @@ add_columns_read_by_expr(const HtableModify *modify, Node *expr, Bitmapset *attn
 	Relation	rel = modify->relinfo->ri_RelationDesc;
 	Bitmapset  *read = NULL;
 	List	   *vars = pull_var_clause(expr, PVC_RECURSE_PLACEHOLDERS);
-	ListCell   *lc;
 
-	foreach(lc, vars)
+	foreach_node(Var, var, vars)
 	{
-		if (lfirst_node(Var, lc)->varattno >= 0)
-			read = bms_add_member(read, lfirst_node(Var, lc)->varattno);
+		if (var->varattno >= 0)
+			read = bms_add_member(read, var->varattno);
 	}
 	for (int i = 0; i < modify->mapping->natts; i++)
 	{
@@ -87,10 +86,9 @@ htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan)
 {
 	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
 	Bitmapset  *offsets = NULL;
-	ListCell   *lc;
 
-	foreach(lc, plan->onConflictCols)
-		offsets = bms_add_member(offsets, lfirst_int(lc) - FirstLowInvalidHeapAttributeNumber);
+	foreach_int(onconflictcol, plan->onConflictCols)
+		offsets = bms_add_member(offsets, onconflictcol - FirstLowInvalidHeapAttributeNumber);
 	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
 }
 
@@ -168,7 +166,6 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	Relation	rel = modify->relinfo->ri_RelationDesc;
 	TupleDesc	desc = RelationGetDescr(rel);
 	List	   *check_options = modify->relinfo->ri_WithCheckOptions;
-	ListCell   *lc;
 
 	refuse_returning_unwritten(modify, named, returning);
 	find_unnamed_elements(modify, named);
@@ -176,8 +173,8 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	/* PostgreSQL has translated the check options for a partition, but sets those of the target relation only later. */
 	if (check_options == NIL && plan != NULL && plan->operation == CMD_INSERT && plan->withCheckOptionLists != NIL)
 		check_options = linitial(plan->withCheckOptionLists);
-	foreach(lc, check_options)
-		add_constraint_column_groups(modify, (List *) lfirst_node(WithCheckOption, lc)->qual, named);
+	foreach_node(WithCheckOption, option, check_options)
+		add_constraint_column_groups(modify, (List *) option->qual, named);
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
 		if (compat_check_is_enforced(&desc->constr->check[i]))
@@ -203,10 +200,9 @@ written_row_is_read_at(const HtableModify *modify, AttrNumber attnum, List *retu
 {
 	const TupleConstr *constraints = RelationGetDescr(modify->relinfo->ri_RelationDesc)->constr;
 	List	   *exprs = list_copy(returning);
-	ListCell   *lc;
 
-	foreach(lc, modify->relinfo->ri_WithCheckOptions)
-		exprs = lappend(exprs, lfirst_node(WithCheckOption, lc)->qual);
+	foreach_node(WithCheckOption, option, modify->relinfo->ri_WithCheckOptions)
+		exprs = lappend(exprs, option->qual);
 	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
 		exprs = lappend(exprs, stringToNode(constraints->check[i].ccbin));
 	for (int i = 0; constraints != NULL && i < constraints->num_defval; i++)
@@ -248,16 +244,14 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bi
 	const HtableColumn *time = modify->mapping->timestamp;
 	Bitmapset  *assumed = NULL;
 	bool		is_timed;
-	ListCell   *lc;
 
 	slot_getallattrs(slot);
 	is_timed = time != NULL && !slot->tts_isnull[time->attnum - 1];
 	/* A row without a timestamp becomes a new version, so it has no stored cells. */
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && !is_timed)
 		return NULL;
-	foreach(lc, modify->insert->column_groups)
+	foreach_ptr(const ExprInputColumns, group, modify->insert->column_groups)
 	{
-		const ExprInputColumns *group = lfirst(lc);
 		bool		writes = group->needs_all || (group->generated > 0 && !slot->tts_isnull[group->generated - 1]);
 
 		for (int attnum = -1; (attnum = bms_next_member(group->unwritten_attnos, attnum)) >= 0;)
@@ -283,10 +277,11 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bi
 		assumed = bms_add_members(assumed, *kept_elements);
 	else
 		modify->insert->verifies_assumed_nulls |= *kept_elements != NULL;
-	foreach(lc, modify->mapping->options->shape == HTABLE_SHAPE_ROW ? modify->insert->column_groups : NIL)
+	foreach_ptr(ExprInputColumns, columns,
+				modify->mapping->options->shape == HTABLE_SHAPE_ROW ? modify->insert->column_groups : NIL)
 	{
 		for (int attnum = -1;
-			 (attnum = bms_next_member(((ExprInputColumns *) lfirst(lc))->unwritten_attnos, attnum)) >= 0;)
+			 (attnum = bms_next_member(columns->unwritten_attnos, attnum)) >= 0;)
 			htable_encoder_set_cleared(modify->insert->encoder, attnum, is_timed && bms_is_member(attnum, assumed) &&
 									   htable_mapping_column(modify->mapping, attnum)->missing.data == NULL);
 	}

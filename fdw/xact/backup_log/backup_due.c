@@ -133,12 +133,9 @@ events_call_for_renewal(const List *events)
 	bool		is_due = false;
 	int			gaps = 0;
 	int			recent = 0;
-	const ListCell *lc;
 
-	foreach(lc, events)
+	foreach_ptr(const HtableBackupEvent, event, events)
 	{
-		const HtableBackupEvent *event = lfirst(lc);
-
 		if (event->kind == HTABLE_EVENT_BACKUP)
 		{
 			newest = event;
@@ -173,12 +170,9 @@ bool
 htable_renewal_is_closing_gap(const List *events)
 {
 	TimestampTz now = GetCurrentTimestamp();
-	const ListCell *lc;
 
-	foreach(lc, events)
+	foreach_ptr(const HtableBackupEvent, event, events)
 	{
-		const HtableBackupEvent *event = lfirst(lc);
-
 		if (needs_renewal(event) && !TimestampDifferenceExceeds(event->logged_at, now, GAP_PATIENCE_MS))
 			return htable_backup_is_due();
 	}

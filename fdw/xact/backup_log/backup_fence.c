@@ -162,12 +162,11 @@ static List *
 marked_tables_named(const char *table_name)
 {
 	List	   *found = NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_marked_tables())
+	foreach_ptr(HtableIndexedTable, table, htable_marked_tables())
 	{
-		if (strcmp(((HtableIndexedTable *) lfirst(lc))->table_name, table_name) == 0)
-			found = lappend(found, copy_marked_table(lfirst(lc)));
+		if (strcmp(table->table_name, table_name) == 0)
+			found = lappend(found, copy_marked_table(table));
 	}
 	return found;
 }
@@ -179,10 +178,8 @@ marked_tables_formerly_named(Oid serverid, const char *table_name)
 	List	   *found = NIL;
 	ListCell   *lc;
 
-	foreach(lc, htable_formerly_marked_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_formerly_marked_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (htable_identity_names(htable_identity_read(table->backup_identity), table_name))
 			found = lappend(found, copy_marked_table(table));
 	}
@@ -209,13 +206,11 @@ bool
 htable_backup_has_table(Oid serverid, const char *table_name, HtableBackupIdentity *identity)
 {
 	HtableBackupIdentity best = {0};
-	ListCell   *lc;
 
 	AcceptInvalidationMessages();
-	foreach(lc, list_concat(marked_tables_named(table_name), marked_tables_formerly_named(serverid, table_name)))
+	foreach_ptr(const HtableIndexedTable, table,
+				list_concat(marked_tables_named(table_name), marked_tables_formerly_named(serverid, table_name)))
 	{
-		const HtableIndexedTable *table = lfirst(lc);
-
 		if (best.cluster == 0 && is_own(table) && may_be_on_server(table, serverid))
 			best = htable_identity_read(table->backup_identity);
 	}
@@ -230,14 +225,11 @@ why_former_table_is_fenced(Oid serverid, const char *table_name)
 	const char *reason = htable_why_base_is_fenced(false);
 	Relation	base = reason != NULL ? htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock) : NULL;
 	List	   *events = base != NULL ? htable_backup_events(base, SnapshotSelf) : NIL;
-	ListCell   *lc;
 
 	if (base != NULL)
 		table_close(base, AccessShareLock);
-	foreach(lc, events)
+	foreach_ptr(const HtableBackupEvent, event, events)
 	{
-		const HtableBackupEvent *event = lfirst(lc);
-
 		if (event->kind == HTABLE_EVENT_SNAPSHOT && strcmp(event->table_name, table_name) == 0 &&
 			htable_may_be_on_cluster(serverid, event->cluster))
 			return reason;
@@ -248,15 +240,12 @@ why_former_table_is_fenced(Oid serverid, const char *table_name)
 const char *
 htable_why_table_is_fenced(Oid serverid, const char *table_name)
 {
-	ListCell   *lc;
-
 	if (htable_is_index_table_name(table_name))
 		table_name = htable_indexed_table_name(table_name);
 	if (htable_backup_has_table(serverid, table_name, NULL))
 		return NULL;
-	foreach(lc, marked_tables_named(table_name))
+	foreach_ptr(const HtableIndexedTable, table, marked_tables_named(table_name))
 	{
-		const HtableIndexedTable *table = lfirst(lc);
 		const char *name = get_rel_name(table->relid);
 
 		if (name != NULL && htable_identity_read(table->backup_identity).system != 0 &&

@@ -33,13 +33,10 @@ place_gap(Relation base, HtableBackupEvent *gap)
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw backup events",
 																	   ALLOCSET_DEFAULT_SIZES));
 	bool		is_open = false;
-	ListCell   *lc;
 
 	gap->position.lsn = GetXLogInsertRecPtr();
-	foreach(lc, htable_backup_events(base, NULL))
+	foreach_ptr(const HtableBackupEvent, event, htable_backup_events(base, NULL))
 	{
-		const HtableBackupEvent *event = lfirst(lc);
-
 		if (htable_event_kinds[event->kind].begins_backup)
 			is_open = false;
 		else if (event->kind == HTABLE_EVENT_GAP)

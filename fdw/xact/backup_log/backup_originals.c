@@ -84,15 +84,10 @@ store_originals(Oid serverid, const List *originals)
 	StringInfo	text = makeStringInfo();
 	String	   *value;
 	Datum		array;
-	const ListCell *lc;
 
 	appendStringInfoString(text, OPTION_FORMAT);
-	foreach(lc, originals)
-	{
-		const Original *original = lfirst(lc);
-
+	foreach_ptr(const Original, original, originals)
 		appendStringInfo(text, "; " UINT64_FORMAT " %s %s", original->cluster, original->name, original->clone);
-	}
 	options = list_delete_ptr(options, htable_option_given(options, OPTION_NAME));
 	value = makeString(pg_any_to_server(text->data, text->len, PG_UTF8));
 	if (originals != NIL)
@@ -200,12 +195,9 @@ static const Original *
 find_last_clone(Oid serverid)
 {
 	const Original *last = NULL;
-	const ListCell *lc;
 
-	foreach(lc, all_originals())
+	foreach_ptr(const Original, each, all_originals())
 	{
-		const Original *each = lfirst(lc);
-
 		if (strcmp(each->clone, NO_CLONE) != 0 && concerns(each, serverid, false) &&
 			(last == NULL || last->serverid != serverid || each->serverid == serverid))
 			last = each;

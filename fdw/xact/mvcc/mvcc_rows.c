@@ -46,11 +46,9 @@ static List *
 tables_needing_images(HtableConnection *connection, const HtableMapping *writer, LOCKMODE mode)
 {
 	List	   *mappings = writer->has_mvcc ? list_make1(unconstify(HtableMapping *, writer)) : NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_other_exclusive_tables(writer->relid, writer->table_name))
+	foreach_oid(relid, htable_other_exclusive_tables(writer->relid, writer->table_name))
 	{
-		Oid			relid = lfirst_oid(lc);
 		HtableMapping *other;
 
 		if (!requests_mvcc(relid, writer) ||
@@ -134,12 +132,8 @@ add_owner(const HtableMapping *mapping, Oid writer_server)
 void
 htable_images_before_write(HtableConnection *connection, const HtableMapping *writer, HtableWriteMode mode)
 {
-	ListCell   *lc;
-
-	foreach(lc, tables_needing_images(connection, writer, RowExclusiveLock))
+	foreach_ptr(const HtableMapping, mapping, tables_needing_images(connection, writer, RowExclusiveLock))
 	{
-		const HtableMapping *mapping = lfirst(lc);
-
 		if (mode != HTABLE_WRITE_TRANSACTION)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -168,10 +162,9 @@ htable_images_before_truncate(HtableConnection *connection, Oid relid)
 {
 	const HtableMapping *truncated = htable_mapping_try(relid);
 	List	   *mappings = truncated != NULL ? tables_needing_images(connection, truncated, AccessExclusiveLock) : NIL;
-	ListCell   *lc;
 
-	foreach(lc, mappings)
-		htable_conflict_with_all_readers(((const HtableMapping *) lfirst(lc))->relid);
+	foreach_ptr(const HtableMapping, mapping, mappings)
+		htable_conflict_with_all_readers(mapping->relid);
 	return mappings;
 }
 
@@ -179,12 +172,9 @@ List *
 htable_image_owners(Oid serverid, const char *table_name)
 {
 	List	   *found = NIL;
-	ListCell   *lc;
 
-	foreach(lc, owners)
+	foreach_ptr(HtableImageOwner, owner, owners)
 	{
-		HtableImageOwner *owner = lfirst(lc);
-
 		if (owner->writer_server == serverid && strcmp(owner->table_name, table_name) == 0)
 			found = lappend(found, owner);
 	}
@@ -204,13 +194,11 @@ htable_store_row_image(HtableImageWriter *writer, const List *of_owners, const r
 					   bool changes_keys)
 {
 	StringInfoData cells;
-	const ListCell *lc;
 
 	initStringInfo(&cells);
 	htable_append_cells(&cells, row);
-	foreach(lc, of_owners)
+	foreach_ptr(const HtableImageOwner, owner, of_owners)
 	{
-		const HtableImageOwner *owner = lfirst(lc);
 		HtableImageSet set = htable_image_set(owner->relid, owner->table_name, HTABLE_IMAGES_BY_KEY, NULL);
 		HtableImage image = {row->key, htable_bytes_view(cells.data, cells.len), is_partial};
 
@@ -269,7 +257,6 @@ htable_visit_removed_entries(HtableImageSet *set, rc_range range, bool (*visit) 
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext batch_context;
 	bool		goes_on = true;
-	ListCell   *lc;
 
 	if (range.start.len >= MAX_ENTRY_BYTES)
 		range = (rc_range) {shortened_entry(range.start, 0), range.stop, true, range.stop_inclusive};
@@ -286,10 +273,10 @@ htable_visit_removed_entries(HtableImageSet *set, rc_range range, bool (*visit) 
 		MemoryContextSwitchTo(batch_context);
 		batch = htable_images_read(set, range, false, INT_MAX);
 		MemoryContextSwitchTo(caller);
-		foreach(lc, batch.images)
+		foreach_ptr(HtableImage, image, batch.images)
 		{
-			htable_conflict_with_writers(set, lfirst(lc));
-			goes_on = goes_on && visit(ctx, ((HtableImage *) lfirst(lc))->data);
+			htable_conflict_with_writers(set, image);
+			goes_on = goes_on && visit(ctx, image->data);
 		}
 		range.start = htable_bytes_copy(batch.last_key);
 		range.start_inclusive = false;

@@ -50,12 +50,9 @@ static List *
 tables_leaving_images(Oid relid, const char *table_name, const List *declarations)
 {
 	List	   *relids = NIL;
-	ListCell   *lc;
 
-	foreach(lc, declarations)
+	foreach_ptr(const HtableNamingTable, other, declarations)
 	{
-		const HtableNamingTable *other = lfirst(lc);
-
 		if (strcmp(other->table_name, table_name) == 0 && htable_may_get_images(relid, other->relid))
 			relids = lappend_oid(relids, other->relid);
 	}
@@ -66,14 +63,13 @@ static void
 begin_images(Oid relid, const List *declarations)
 {
 	const HtableMapping *mapping = htable_mapping_try(relid);
-	ListCell   *lc;
 
 	if (mapping == NULL || !mapping->has_mvcc)
 		return;
 	if (declarations == NIL)
 		declarations = htable_foreign_tables_of_wrapper(mapping->serverid);
-	foreach(lc, tables_leaving_images(relid, mapping->table_name, declarations))
-		LockRelationOid(lfirst_oid(lc), ShareLock);
+	foreach_oid(image_oid, tables_leaving_images(relid, mapping->table_name, declarations))
+		LockRelationOid(image_oid, ShareLock);
 	store_mark(relid, MARK_OF_BEGINNING);
 }
 
@@ -89,13 +85,11 @@ tables_affected_by(const AlterForeignServerStmt *stmt, Oid serverid)
 {
 	bool		sets_mvcc = htable_option_given(stmt->options, "mvcc") != NULL;
 	List	   *relids = NIL;
-	ListCell   *lc;
 
 	if (!sets_mvcc && htable_option_given(stmt->options, "write_mode") == NULL)
 		return NIL;
-	foreach(lc, htable_exclusive_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_exclusive_tables())
 	{
-		const HtableIndexedTable *table = lfirst(lc);
 		List	   *own;
 
 		if (table->serverid != serverid || !SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(table->relid)))
@@ -119,15 +113,12 @@ htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt, void (*lock_t
 	List	   *relids = tables_affected_by(stmt, server->serverid);
 	List	   *locked = list_copy(relids);
 	List	   *declarations;
-	ListCell   *lc;
 
 	if (relids == NIL)
 		return;
 	declarations = may_end ? NIL : htable_foreign_tables_of_wrapper(server->serverid);
-	foreach(lc, declarations)
+	foreach_ptr(const HtableNamingTable, table, declarations)
 	{
-		const HtableNamingTable *table = lfirst(lc);
-
 		if (list_member_oid(relids, table->relid))
 			locked = list_concat_unique_oid(locked,
 											tables_leaving_images(table->relid, table->table_name, declarations));
@@ -135,10 +126,10 @@ htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt, void (*lock_t
 	lock_tables(locked, may_end ? AccessExclusiveLock : ShareLock);
 	/* More may have been declared during the wait. */
 	declarations = htable_foreign_tables_of_wrapper(server->serverid);
-	foreach(lc, relids)
+	foreach_oid(relid, relids)
 	{
-		if (SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(lfirst_oid(lc))))
-			begin_images(lfirst_oid(lc), declarations);
+		if (SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)))
+			begin_images(relid, declarations);
 	}
 }
 

@@ -540,13 +540,11 @@ htable_store_image(HtableImageWriter *writer, const HtableImageSet *set, HtableI
 void
 htable_image_writer_end(HtableImageWriter *writer)
 {
-	ListCell   *lc;
-
 	CommandCounterIncrement();
 	for (int at = 0; at < writer->tids.len; at += sizeof(ItemPointerData))
 		simple_heap_delete(writer->table, (ItemPointer) (writer->tids.data + at));
-	foreach(lc, writer->slots)
-		(void) pg_atomic_add_fetch_u64(&((HtableUndoSlot *) lfirst(lc))->version, 1);
+	foreach_ptr(HtableUndoSlot, slot, writer->slots)
+		(void) pg_atomic_add_fetch_u64(&slot->version, 1);
 	PopActiveSnapshot();
 	CatalogCloseIndexes(writer->indexes);
 	table_close(writer->table, NoLock);

@@ -180,13 +180,10 @@ htable_table_lock_for_commit(void)
 	LOCKMODE	exclusive_table_mode = htable_pending_total_rows() > htable_max_rows_locked_by_commit() ?
 		ExclusiveLock : ShareLock;
 	List	   *requests = NIL;
-	ListCell   *lc;
 
 	Assert(GetCurrentTransactionNestLevel() == 1);
-	foreach(lc, htable_pending_bulk_loads())
+	foreach_ptr(HtablePendingBulkLoad, load, htable_pending_bulk_loads())
 	{
-		HtablePendingBulkLoad *load = lfirst(lc);
-
 		if (htable_temp_length(load->rows) > 0)
 			requests = add_table_lock_request(requests, load->table_name, ExclusiveLock);
 	}
@@ -197,9 +194,9 @@ htable_table_lock_for_commit(void)
 										  htable_commits_unconditionally(pending) ? exclusive_table_mode :
 										  RowExclusiveLock);
 	list_sort(requests, compare_by_table_then_mode);
-	foreach(lc, requests)
-		(void) acquire_table_lock(((TableLockRequest *) lfirst(lc))->table_name,
-								  ((TableLockRequest *) lfirst(lc))->mode, false);
+	foreach_ptr(TableLockRequest, request, requests)
+		(void) acquire_table_lock(request->table_name,
+								  request->mode, false);
 }
 
 /* ---- consistent reads ---- */
@@ -221,10 +218,10 @@ htable_table_lock_for_reads(const List *table_names)
 	foreach(lc, table_names)
 		requests = add_table_lock_request(requests, lfirst(lc), RowExclusiveLock);
 	list_sort(requests, compare_by_table_then_mode);
-	foreach(lc, requests)
+	foreach_ptr(TableLockRequest, request, requests)
 	{
 		LOCKTAG    *tag = palloc0_object(LOCKTAG);
-		LOCKTAG		wanted = table_lock_tag(((TableLockRequest *) lfirst(lc))->table_name);
+		LOCKTAG		wanted = table_lock_tag(request->table_name);
 
 		if (RecoveryInProgress())
 			ereport(ERROR,

@@ -26,12 +26,8 @@ htable_pending_bulk_loads(void)
 HtablePendingBulkLoad *
 htable_load_find(Oid serverid, const char *table_name)
 {
-	ListCell   *lc;
-
-	foreach(lc, loads)
+	foreach_ptr(HtablePendingBulkLoad, load, loads)
 	{
-		HtablePendingBulkLoad *load = lfirst(lc);
-
 		if (load->serverid == serverid && strcmp(load->table_name, table_name) == 0)
 			return load;
 	}
@@ -109,11 +105,8 @@ htable_discard_all_bulk_loads(void)
 void
 htable_loads_at_subend(int level, bool committed)
 {
-	ListCell   *lc;
-
-	foreach(lc, loads)
+	foreach_ptr(HtablePendingBulkLoad, load, loads)
 	{
-		HtablePendingBulkLoad *load = lfirst(lc);
 		BulkLoadSavepoint *savepoint = last_savepoint(load);
 		int			n = list_length(load->savepoints);
 

@@ -27,11 +27,9 @@ void
 htable_redo_search_own_database(void)
 {
 	HtableRedoShared *shared = htable_redo_shared();
-	ListCell   *lc;
 
-	foreach(lc, htable_redo_unsent(&(int64) {0}))
+	foreach_ptr(const HtableRedoEntry, entry, htable_redo_unsent(&(int64) {0}))
 	{
-		const HtableRedoEntry *entry = lfirst(lc);
 		bool		is_inherited = htable_redo_is_inherited(&entry->head);
 
 		if (htable_redo_obstacle(&entry->head) != NULL || htable_redo_find_slot(entry->head.id) != NULL)
@@ -116,10 +114,9 @@ static bool
 search_other_databases(void)
 {
 	bool		has_all = true;
-	ListCell   *lc;
 
-	foreach(lc, htable_redo_unsearched_databases())
-		has_all &= search_database(lfirst_oid(lc));
+	foreach_oid(database_oid, htable_redo_unsearched_databases())
+		has_all &= search_database(database_oid);
 	return has_all;
 }
 

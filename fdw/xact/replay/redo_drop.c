@@ -130,14 +130,13 @@ would_lose_entries(Oid server)
 	Relation	table = htable_redo_open(AccessShareLock);
 	bool		has_index = table != NULL &&
 		OidIsValid(get_relname_relid("htable_redo_index", RelationGetNamespace(table)));
-	ListCell   *lc;
 
 	if (table != NULL)
 		table_close(table, AccessShareLock);
 	/* DROP EXTENSION has asked before it has dropped the index. */
-	foreach(lc, has_index ? htable_redo_unsent(&(int64) {0}) : NIL)
+	foreach_ptr(HtableRedoEntry, entry, has_index ? htable_redo_unsent(&(int64) {0}) : NIL)
 	{
-		const HtableRedoHead *head = &((HtableRedoEntry *) lfirst(lc))->head;
+		const HtableRedoHead *head = &entry->head;
 
 		if (htable_redo_obstacle(head) == NULL && (!OidIsValid(server) || needs_server(head->id, server)))
 			return true;

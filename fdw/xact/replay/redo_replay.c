@@ -69,13 +69,11 @@ raise_table_failure(void *arg)
 static TableFailure *
 earlier_failure(const HtableRedoReplay *replay, rc_bytes table)
 {
-	const ListCell *lc;
-
-	foreach(lc, replay->unavailable)
+	foreach_ptr(TableFailure, failure, replay->unavailable)
 	{
-		if (rc_bytes_equal(table, htable_text_bytes(((TableFailure *) lfirst(lc))->table_name)) ||
+		if (rc_bytes_equal(table, htable_text_bytes(failure->table_name)) ||
 			(replay->needed.len > 0 && !rc_bytes_equal(table, replay->needed)))
-			return lfirst(lc);
+			return failure;
 	}
 	return NULL;
 }

@@ -60,7 +60,6 @@ wait_for_primary(const rc_read *read)
 	int64		until = htable_instant_now() + STANDBY_PATIENCE_MS;
 	MemoryContext caller;
 	List	   *entries;
-	ListCell   *lc;
 
 	if (GetCurrentReplayRecPtr(NULL) == all_sent_at)
 		return;
@@ -68,9 +67,8 @@ wait_for_primary(const rc_read *read)
 														 ALLOCSET_DEFAULT_SIZES));
 	if ((entries = htable_redo_unsent(&from)) == NIL)
 		all_sent_at = replayed;
-	foreach(lc, entries)
+	foreach_ptr(const HtableRedoEntry, entry, entries)
 	{
-		const HtableRedoEntry *entry = lfirst(lc);
 		const HtableRedoHead *head = &entry->head;
 
 		if (htable_redo_obstacle(head) != NULL || !htable_redo_keys_overlap(&entry->keys, read) ||
@@ -188,14 +186,11 @@ shared_state_for_read(const rc_read *read)
 	static bool has_warned = false;
 	static int64 from = 0;
 	HtableRedoShared *shared = htable_redo_shared();
-	ListCell   *lc;
 
 	if (likely(shared != NULL))
 		return shared;
-	foreach(lc, htable_redo_unsent(&from))
+	foreach_ptr(const HtableRedoEntry, entry, htable_redo_unsent(&from))
 	{
-		const HtableRedoEntry *entry = lfirst(lc);
-
 		if (htable_redo_obstacle(&entry->head) == NULL && htable_redo_keys_overlap(&entry->keys, read))
 			return htable_redo_require_shared();
 	}
