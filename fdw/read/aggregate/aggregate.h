@@ -29,7 +29,7 @@ extern void htable_add_aggregate_path_for_only_partition(PlannerInfo *root, RelO
 
 /*
  * Makes the plan for a path of htable_add_aggregate_pushdown_path.  Its fdw_private has an IntList of
- * HtableAggregateKind and attnum for each entry of fdw_scan_tlist.
+ * HtableAggregateKind and attnum for each entry of fdw_scan_tlist, which aggregate_scan.c unpacks when the scan begins.
  */
 extern ForeignScan *htable_aggregate_pushdown_plan(const ForeignPath *path, List *tlist, Plan *fallback);
 

@@ -47,8 +47,17 @@ typedef struct AggregateResult
 	int64		low;
 } AggregateResult;
 
+/* The aggregate for one entry of fdw_scan_tlist. */
+typedef struct PlannedAggregate
+{
+	HtableAggregateKind kind;
+	int			attnum;			/* 0 for an aggregate of rows. */
+} PlannedAggregate;
+
 typedef struct AggregateScanState
 {
+	PlannedAggregate *planned;
+	int			nplanned;
 	HtableScanDesc *desc;		/* Descriptor of the fallback scan below. */
 	bool		used_fallback;	/* The fallback plan has produced the result. */
 	bool		done;
@@ -182,15 +191,13 @@ hbase_confirms_no_row_matches(AggregateScanState *compute, const HtableColumn *c
 }
 
 static bool
-column_is_summed_or_averaged(List *matched, int attnum)
+column_is_summed_or_averaged(const AggregateScanState *compute, int attnum)
 {
-	ListCell   *lc;
-
-	foreach(lc, matched)
+	for (int i = 0; i < compute->nplanned; i++)
 	{
-		int			kind = linitial_int(lfirst(lc));
+		HtableAggregateKind kind = compute->planned[i].kind;
 
-		if (lsecond_int(lfirst(lc)) == attnum && (kind == HTABLE_COMPUTE_SUM || kind == HTABLE_COMPUTE_AVG))
+		if (compute->planned[i].attnum == attnum && (kind == HTABLE_COMPUTE_SUM || kind == HTABLE_COMPUTE_AVG))
 			return true;
 	}
 	return false;
@@ -224,7 +231,7 @@ prepare_decodability_check(AggregateScanState *compute)
 
 /* Does HBase confirm that the fallback scan could decode all cells and keys that it reads? */
 static bool
-hbase_confirms_all_decodable(AggregateScanState *compute, List *matched)
+hbase_confirms_all_decodable(AggregateScanState *compute)
 {
 	const HtableDecoder *decoder = compute->desc->decoder;
 	HtableHost *host = htable_session_host(compute->desc->connection);
@@ -232,10 +239,9 @@ hbase_confirms_all_decodable(AggregateScanState *compute, List *matched)
 	for (int i = 0; i < decoder->nwanted; i++)
 	{
 		const HtableColumn *column = decoder->wanted[i].column;
+		bool		is_summed = column_is_summed_or_averaged(compute, column->attnum);
 
-		if (!hbase_confirms_no_row_matches(compute, column,
-										   htable_filter_for_invalid_cells(column,
-														column_is_summed_or_averaged(matched, column->attnum), host)))
+		if (!hbase_confirms_no_row_matches(compute, column, htable_filter_for_invalid_cells(column, is_summed, host)))
 			return false;
 	}
 	return compute->key_pattern == NULL ||
@@ -318,7 +324,7 @@ copy_read_request_of_fallback_scan(AggregateScanState *compute)
 	HtableRequest request = {0};
 
 	if (desc->mapping->options->shape != HTABLE_SHAPE_ROW || desc->mapping->row_ttl > 0 || desc->pending != NULL ||
-		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) != NULL || htable_plan_item(desc, HTABLE_PRIVATE_TARGET) != NULL)
+		desc->plan.lookup != NULL || desc->plan.target != NIL)
 		return NULL;
 	compute->checks_mob = htable_mob_check_begin(desc, get_float8_infinity());
 	htable_request_resolve(desc, &request);
@@ -397,26 +403,21 @@ snapshot_needs_images(const AggregateScanState *compute)
 }
 
 static bool
-compute_all_aggregates_in_hbase(ForeignScanState *node, AggregateScanState *compute, TupleTableSlot *slot)
+compute_all_aggregates_in_hbase(AggregateScanState *compute, TupleTableSlot *slot)
 {
-	List	   *matched = ((ForeignScan *) node->ss.ps.plan)->fdw_private;
-	const HtableMapping *mapping = compute->desc->mapping;
-	int			i = 0;
-	ListCell   *lc;
-
 	if (!begin_aggregate_pushdown(compute) || snapshot_needs_images(compute))
 		return false;
-	foreach(lc, matched)
+	for (int i = 0; i < compute->nplanned; i++)
 	{
-		int			attnum = lsecond_int(lfirst(lc));
+		const PlannedAggregate *aggregate = &compute->planned[i];
+		const HtableColumn *column = NULL;
 
-		if (!compute_one_aggregate_value(compute, linitial_int(lfirst(lc)),
-										 attnum > 0 ? htable_mapping_column(mapping, attnum) : NULL,
-										 &slot->tts_values[i], &slot->tts_isnull[i]))
+		if (aggregate->attnum > 0)
+			column = htable_mapping_column(compute->desc->mapping, aggregate->attnum);
+		if (!compute_one_aggregate_value(compute, aggregate->kind, column, &slot->tts_values[i], &slot->tts_isnull[i]))
 			return false;
-		i++;
 	}
-	return hbase_confirms_all_decodable(compute, matched) && !snapshot_needs_images(compute);
+	return hbase_confirms_all_decodable(compute) && !snapshot_needs_images(compute);
 }
 
 /* ---- the foreign scan ---- */
@@ -455,6 +456,19 @@ rescan_nodes_with_changed_params(const ForeignScanState *node)
 	}
 }
 
+static void
+unpack_plan(AggregateScanState *compute, const ForeignScan *plan)
+{
+	compute->nplanned = list_length(plan->fdw_private);
+	compute->planned = palloc_array(PlannedAggregate, compute->nplanned);
+	for (int i = 0; i < compute->nplanned; i++)
+	{
+		const List *items = list_nth(plan->fdw_private, i);
+
+		compute->planned[i] = (PlannedAggregate) {.kind = linitial_int(items),.attnum = lsecond_int(items)};
+	}
+}
+
 void
 htable_aggregate_scan_begin(ForeignScanState *node)
 {
@@ -462,7 +476,9 @@ htable_aggregate_scan_begin(ForeignScanState *node)
 	const ForeignScanState *scan = find_fallback_scan(node);
 
 	node->fdw_state = compute;
-	compute->desc = scan != NULL ? &((HtableScan *) scan->fdw_state)->desc : NULL;
+	unpack_plan(compute, (ForeignScan *) node->ss.ps.plan);
+	if (scan != NULL)
+		compute->desc = &((HtableScan *) scan->fdw_state)->desc;
 }
 
 TupleTableSlot *
@@ -481,7 +497,7 @@ htable_aggregate_scan_next(ForeignScanState *node)
 	rescan_nodes_with_changed_params(node);
 	MemoryContextSwitchTo(caller);
 	compute->checks_mob = false;
-	compute->used_fallback = compute->desc == NULL || !compute_all_aggregates_in_hbase(node, compute, slot);
+	compute->used_fallback = compute->desc == NULL || !compute_all_aggregates_in_hbase(compute, slot);
 	if (compute->checks_mob)
 		htable_mob_check_end(compute->desc);
 	if (!compute->used_fallback)
@@ -504,18 +520,18 @@ void
 htable_aggregate_scan_explain(const ForeignScanState *node, ExplainState *es)
 {
 	const AggregateScanState *compute = node->fdw_state;
-	const HtableMapping *mapping = compute->desc != NULL ? compute->desc->mapping : NULL;
 	List	   *shown = NIL;
-	ListCell   *lc;
 
-	if (mapping == NULL)
+	if (compute->desc == NULL)
 		return;
-	foreach(lc, ((ForeignScan *) node->ss.ps.plan)->fdw_private)
+	for (int i = 0; i < compute->nplanned; i++)
 	{
-		int			attnum = lsecond_int(lfirst(lc));
+		const PlannedAggregate *aggregate = &compute->planned[i];
+		const char *argument = "*";
 
-		shown = lappend(shown, psprintf("%s(%s)", aggregate_names[linitial_int(lfirst(lc))],
-										attnum > 0 ? htable_mapping_column(mapping, attnum)->name : "*"));
+		if (aggregate->attnum > 0)
+			argument = htable_mapping_column(compute->desc->mapping, aggregate->attnum)->name;
+		shown = lappend(shown, psprintf("%s(%s)", aggregate_names[aggregate->kind], argument));
 	}
 	ExplainPropertyList("HBase Aggregates", shown, es);
 	if (!es->analyze)

@@ -57,8 +57,8 @@ add_foreign_scan(PlannerInfo *root, const ForeignPath *path, OuterScans *scans)
 {
 	RelOptInfo *rel = path->path.parent;
 	const HtableRelInfo *info = rel->fdw_private;
-	const HtableIndexUse *use = lsecond(path->fdw_private);
-	bool		is_reversed = boolVal(linitial(path->fdw_private));
+	const HtableIndexUse *use = htable_index_of_path(path);
+	bool		is_reversed = htable_path_is_reversed(path);
 	/* A scan by an index limits the loss from its own quals, by turning to other indexes. */
 	double		rows = use != NULL ? rel->rows : htable_cost_rows_read(root, rel, &info->restrictions);
 	double		ignored;

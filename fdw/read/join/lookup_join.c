@@ -42,7 +42,7 @@ may_be_lookup_join_inner(PlannerInfo *root, const Path *path)
 	 * windows are read singly.  Open ranges overlap, and stay in batches.
 	 */
 	return htable_is_scan_path(path) && ((HtableRelInfo *) path->parent->fdw_private)->mapping->as_of == NULL &&
-		(lsecond(((const ForeignPath *) path)->fdw_private) != NULL ||
+		(htable_index_of_path((const ForeignPath *) path) != NULL ||
 		 !htable_join_gives_only_times(root, path->parent, path->param_info, true));
 }
 

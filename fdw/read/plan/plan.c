@@ -762,7 +762,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_SEARCH] = index == NULL ? division.search : NIL;
 	items[HTABLE_PRIVATE_CELL_CONDS] = list_concat(division.conds[HTABLE_TARGET_CELLS], division.unsent);
 	if (division.unsent != NIL)
-		items[HTABLE_PRIVATE_UNSENT] = lcons_int(list_length(division.unsent), division.unsent_places);
+		items[HTABLE_PRIVATE_UNSENT] = list_make2(makeInteger(list_length(division.unsent)), division.unsent_places);
 	items[HTABLE_PRIVATE_AS_OF_CONDS] = division.conds[HTABLE_TARGET_AS_OF];
 	items[HTABLE_PRIVATE_ATTNOS] = htable_columns_list(wanted);
 	items[HTABLE_PRIVATE_MARKER] = makeInteger(rule);

@@ -66,7 +66,7 @@ listed_families(rc_net_families families)
 static void
 explain_columns(const HtableScan *scan, ExplainState *es)
 {
-	bool		is_time_travel = htable_plan_item(&scan->desc, HTABLE_PRIVATE_AS_OF_CONDS) != NULL ||
+	bool		is_time_travel = scan->desc.plan.as_of_conds != NIL ||
 		htable_asof_with_setting(scan->desc.mapping, scan->desc.as_of_setting).time_to != PG_INT64_MAX;
 	AttrNumber	marker_attno;
 	HtableMarkerRule rule = htable_marker_rule_of_scan(&scan->desc, is_time_travel, &marker_attno);
@@ -118,7 +118,7 @@ explain_columns(const HtableScan *scan, ExplainState *es)
 			break;
 		case HTABLE_MARKER_CELLS:
 			rows = scan->desc.mapping->options->raw ? "each cell and delete marker" : "each cell";
-			if (htable_plan_item(&scan->desc, HTABLE_PRIVATE_CELL_CONDS) != NULL)
+			if (scan->desc.plan.cell_conds != NIL)
 				chosen = ", by condition";
 			break;
 	}
@@ -136,7 +136,7 @@ explain_pushed(ForeignScanState *node, List *ancestors, ExplainState *es)
 {
 	static const char *const labels[] = {"HBase Cond", "Cell Filter"};
 	ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
-	List	   *unsent = list_copy_tail(list_nth(plan->fdw_private, HTABLE_PRIVATE_UNSENT), 1);
+	const List *unsent = ((HtableScan *) node->fdw_state)->desc.plan.unsent_quals;
 	List	   *clauses[2] = {NIL, NIL};
 
 	for (int i = 0; i < list_length(plan->fdw_recheck_quals); i++)
@@ -159,8 +159,7 @@ explain_clauses(ForeignScanState *node, List *ancestors, ExplainState *es)
 	HtableScan *scan = node->fdw_state;
 	ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
 	List	   *clauses = list_concat_copy(plan->fdw_recheck_quals, plan->scan.plan.qual);
-	List	   *reasons = list_concat_copy(htable_plan_item(&scan->desc, HTABLE_PRIVATE_PUSHED_REASONS),
-										   htable_plan_item(&scan->desc, HTABLE_PRIVATE_LOCAL_REASONS));
+	List	   *reasons = list_concat_copy(scan->desc.plan.pushed_reasons, scan->desc.plan.local_reasons);
 	bool		is_full = htable_scan_is_full(&scan->desc);
 	List	   *lines = NIL;
 	ListCell   *clause;
@@ -184,15 +183,16 @@ explain_clauses(ForeignScanState *node, List *ancestors, ExplainState *es)
 }
 
 static char *
-show_limit(ForeignScanState *node, const List *places, List *ancestors, ExplainState *es)
+show_limit(ForeignScanState *node, const HtablePlannedLimit *limit, List *ancestors, ExplainState *es)
 {
+	const int	places[] = {limit->count_expr, limit->offset_expr};
 	List	   *exprs = ((ForeignScan *) node->ss.ps.plan)->fdw_exprs;
 	StringInfoData out;
 
 	initStringInfo(&out);
 	for (int i = 0; i < 2; i++)
 	{
-		int			place = list_nth_int(places, i);
+		int			place = places[i];
 
 		if (place < 0)
 			continue;
@@ -207,17 +207,16 @@ static void
 explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
 {
 	const HtableScanDesc *desc = &((HtableScan *) node->fdw_state)->desc;
-	const List *limit = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
-	const List *seek = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
+	const HtablePlannedSeek *seek = desc->plan.seek;
 
-	if (limit != NIL)
-		ExplainPropertyText("HBase Limit", show_limit(node, limit, ancestors, es), es);
-	if (seek != NIL && boolVal(list_nth(seek, HTABLE_SEEK_BOTH_ENDS)))
+	if (desc->plan.limit != NULL)
+		ExplainPropertyText("HBase Limit", show_limit(node, desc->plan.limit, ancestors, es), es);
+	if (seek != NULL && seek->both_ends)
 		ExplainPropertyText("HBase Group Limit", "the first and the last row", es);
-	if (seek != NIL && list_nth(seek, HTABLE_SEEK_COUNT) != NIL)
+	if (seek != NULL && seek->group_limit != NULL)
 		ExplainPropertyText("HBase Group Limit",
-							psprintf("%s%s", show_limit(node, list_nth(seek, HTABLE_SEEK_COUNT), ancestors, es),
-									 boolVal(list_nth(seek, HTABLE_SEEK_WITH_TIES)) ? ", with ties" : ""), es);
+							psprintf("%s%s", show_limit(node, seek->group_limit, ancestors, es),
+									 seek->with_ties ? ", with ties" : ""), es);
 }
 
 static void
@@ -225,7 +224,7 @@ explain_as_of(const HtableScan *scan, ExplainState *es)
 {
 	HtableAsOf	as_of = htable_asof_with_setting(scan->desc.mapping, scan->desc.as_of_setting);
 
-	if (htable_plan_item(&scan->desc, HTABLE_PRIVATE_AS_OF_CONDS) == NULL && as_of.given)
+	if (scan->desc.plan.as_of_conds == NIL && as_of.given)
 		ExplainPropertyText("HBase As Of",
 							DatumGetCString(DirectFunctionCall1(timestamptz_out,
 																htable_instant_show(TIMESTAMPTZOID, as_of.time_to - 1))),
@@ -241,16 +240,14 @@ append_part(StringInfo out, const HtableMapping *mapping, int part)
 static List *
 skipped_parts(const HtableScanDesc *desc)
 {
-	List	   *skip = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
-
-	return skip != NIL ? list_nth(skip, HTABLE_SKIP_LEVELS) : NIL;
+	return desc->plan.skip != NULL ? desc->plan.skip->probed_parts : NIL;
 }
 
 /* Shows the parts of the key that give no key range by themselves, but that the scan computes, finds or tests. */
 static void
 explain_parts(const HtableScanDesc *desc, ExplainState *es)
 {
-	Bitmapset  *filtered = htable_pushdown_parts(htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER));
+	Bitmapset  *filtered = htable_pushdown_parts(desc->plan.key_filter);
 	StringInfoData out;
 	ListCell   *lc;
 
@@ -283,7 +280,7 @@ explain_full_scan(const HtableScanDesc *desc, ExplainState *es)
 	if (!htable_scan_is_full(desc))
 		return;
 	ExplainPropertyText("HBase Scan", htable_plan_distinct_parts(desc) > 0 ? "full table, skipping within groups" :
-						htable_plan_item(desc, HTABLE_PRIVATE_LIMIT) != NIL ? "full table, until the limit is reached" :
+						desc->plan.limit != NULL ? "full table, until the limit is reached" :
 						"full table", es);
 }
 
@@ -297,15 +294,13 @@ explain_verbose(ForeignScanState *node, List *ancestors, ExplainState *es)
 	explain_columns(scan, es);
 	explain_as_of(scan, es);
 	htable_source_each(scan->pipeline, explain, HTABLE_EXPLAIN_SEARCH, NULL, es);
-	if (htable_plan_item(&scan->desc, HTABLE_PRIVATE_UNDERIVED) != NULL)
-		ExplainPropertyText("No Computed Key", strVal(htable_plan_item(&scan->desc, HTABLE_PRIVATE_UNDERIVED)), es);
+	if (scan->desc.plan.why_underived != NULL)
+		ExplainPropertyText("No Computed Key", scan->desc.plan.why_underived, es);
 	htable_row_marks_explain(&scan->desc, es);
-	ExplainPropertyText("HBase Direction",
-						htable_plan_flag(&scan->desc, HTABLE_PRIVATE_REVERSED)
-						? "reversed" : "forward", es);
+	ExplainPropertyText("HBase Direction", scan->desc.plan.reversed ? "reversed" : "forward", es);
 	if (scan->desc.mapping->options->salt_buckets > 0)
 		ExplainPropertyText("HBase Salt Buckets",
-							psprintf(htable_plan_flag(&scan->desc, HTABLE_PRIVATE_MERGED)
+							psprintf(scan->desc.plan.merges_buckets
 									 ? "%d, merged by key" : "%d", scan->desc.mapping->options->salt_buckets), es);
 	explain_limit(node, ancestors, es);
 	explain_clauses(node, ancestors, es);

@@ -164,7 +164,7 @@ join_pieces(HtableScan *scan, HtableShared *shared, SharedPiece *pieces)
 		.shared = shared,
 		.pieces = pieces,
 		.owns_pieces = pieces != NULL && !DsaPointerIsValid(shared->pieces),
-		.reversed = htable_plan_flag(&scan->desc, HTABLE_PRIVATE_REVERSED),
+		.reversed = scan->desc.plan.reversed,
 		.mine = (uint32 *) (parallel + 1)
 	};
 	leave_pieces(scan);
@@ -251,7 +251,7 @@ begin_scan(HtableScan *scan, HtableShared *shared)
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw pieces",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	bool		merged = htable_plan_flag(desc, HTABLE_PRIVATE_MERGED);
+	bool		merged = desc->plan.merges_buckets;
 	HtableRequest request = {0};
 	HtableRangeSet *set;
 

@@ -56,49 +56,8 @@ typedef struct HtableIndex
 	HtableComputedPart *computed;	/* NULL unless the definition is computed. */
 } HtableIndex;
 
-/* Positions in the List of fdw_private that describes the secondary index of a scan (HTABLE_PRIVATE_INDEX). */
-typedef enum HtableIndexPlanItem
-{
-	HTABLE_INDEX_NAME,			/* String: the name of the index. */
-	HTABLE_INDEX_IDENTITY,		/* IntList: relid, and the upper and lower half of the fingerprint. */
-	HTABLE_INDEX_LAYOUT,		/* List: HtableIndex.layout at plan time. */
-	HTABLE_INDEX_CONDS,			/* List: the pushed-down conditions on the index's row key. */
-	/* Integer: the position in fdw_exprs at which the operands of the index's conditions begin. */
-	HTABLE_INDEX_FIRST_EXPR,
-	/* Boolean: each indexed cell has one value, so a matching row has one possible entry. */
-	HTABLE_INDEX_IS_FIXED,
-	/* List of Lists like this one: the searches that replace this one for an OR; see HtableIndexUse.arms. */
-	HTABLE_INDEX_ARMS,
-
-	/* The members of HTABLE_INDEX_ARMS and HTABLE_INDEX_ALTERNATIVES lack the following items. */
-	HTABLE_INDEX_EXPECTED_ENTRIES,	/* Integer: the number of entries up to which the planner's choice stands. */
-	HTABLE_INDEX_MAX_ENTRIES,	/* Integer: the number of entries beyond which a table scan is cheaper; 0 if unknown. */
-	HTABLE_INDEX_SLICE_ROWS,	/* Integer: for a page, the rows of the first slice of the table; otherwise 0. */
-	HTABLE_INDEX_SLICE_IS_FIRST,	/* Boolean: that slice is read before the index. */
-	HTABLE_INDEX_ALTERNATIVES	/* List of Lists like this one: the other indexes that the quals narrow. */
-} HtableIndexPlanItem;
-
 /* Maximum number of values of IN lists whose entries are merged for an order.  Each takes its own reads. */
 #define HTABLE_MAX_MERGED_LISTS		16
-
-/* Positions in the List HTABLE_PRIVATE_INDEX_BATCHES.  Without an order, only the last one is used. */
-typedef enum HtableIndexBatchesPlanItem
-{
-	HTABLE_BATCHES_FIXED_PARTS, /* Integer: the number of the index's key parts that precede the first sort key. */
-	HTABLE_BATCHES_SORTED_PARTS,	/* Integer: the number of its key parts up to and including the last sort key. */
-	HTABLE_BATCHES_ALL_SORT_KEYS,	/* Boolean: these parts include all of the query's sort keys. */
-	HTABLE_BATCHES_REVERSED,	/* Boolean: the index is read backward. */
-	/*
-	 * Integer: values of the first sort key that begin with a lower byte belong after all others, in a forward read.
-	 * That puts negative numbers in two's complement first, or Phoenix's NULL last.
-	 */
-	HTABLE_BATCHES_WRAP_BYTE,
-	HTABLE_BATCHES_MERGES,		/* Boolean: the fixed parts may have several values, each with its own order. */
-	HTABLE_BATCHES_SORT_KEYS,	/* An OidList for each sort key: column number, operator, collation, NULLS FIRST. */
-	HTABLE_BATCHES_TESTS_QUALS, /* Boolean: the scan's quals may be tested before the sort, too. */
-	HTABLE_BATCHES_IS_BOUNDED,	/* Boolean: the query takes at most LIMIT rows that pass the scan's quals. */
-	HTABLE_BATCHES_LIMIT		/* IntList like HTABLE_PRIVATE_LIMIT, for the size of the first batch; may be NIL. */
-} HtableIndexBatchesPlanItem;
 
 /* A request for the rows of the first entries in some key ranges of an index. */
 typedef struct HtableIndexBatch
@@ -279,8 +238,8 @@ extern Bitmapset *htable_columns_read_for_indexes(const HtableMapping *table, Cm
 extern List *htable_indexes_find(const HtableMapping *table, Oid userid, List **relids);
 
 /*
- * Rebuilds a secondary index from its description in a plan (HTABLE_PRIVATE_INDEX). Returns NULL if the index's foreign
- * table has changed since planning.
+ * Rebuilds a secondary index from its description in a plan.  Returns NULL if the index's foreign table has changed
+ * since planning.
  */
 extern HtableIndex *htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned);
 

@@ -32,7 +32,7 @@
 typedef struct EntryStream
 {
 	const HtableRangeSet *head; /* All keys with these parts; NULL if nothing needs them. */
-	/* The keys to read in two sections, one after the other; see HTABLE_BATCHES_WRAP_BYTE. */
+	/* The keys to read in two sections, one after the other; see HtablePlannedBatches.wrap_byte. */
 	HtableRangeSet *sections[2];
 	int			section;
 	HtableRangeSet *unread;		/* The keys of the current section that follow the stream's last batch. */
@@ -67,10 +67,10 @@ typedef struct IndexBatchStage
 	size_t		capacity;
 } IndexBatchStage;
 
-static void *
-batches_plan_item(const IndexBatchStage *stage, HtableIndexBatchesPlanItem item)
+static const HtablePlannedBatches *
+planned_batches(const IndexBatchStage *stage)
 {
-	return list_nth(htable_plan_item(stage->source.desc, HTABLE_PRIVATE_INDEX_BATCHES), item);
+	return stage->source.desc->plan.index_batches;
 }
 
 /* Returns all keys that share the parts before the order with this one, or NULL. */
@@ -78,7 +78,7 @@ static const HtableRangeSet *
 head_of_key(const IndexBatchStage *stage, rc_bytes key)
 {
 	const HtableMapping *entries = stage->source.desc->index->entries;
-	int			fixed_parts = intVal(batches_plan_item(stage, HTABLE_BATCHES_FIXED_PARTS));
+	int			fixed_parts = planned_batches(stage)->fixed_parts;
 
 	return fixed_parts == 0 ? htable_ranges_prefix(entries->key_prefix) :
 		htable_pushdown_head(entries, key, fixed_parts);
@@ -88,7 +88,7 @@ static void
 add_stream(IndexBatchStage *stage, const HtableRangeSet *head, HtableRangeSet *ranges)
 {
 	EntryStream *stream = &stage->streams[stage->nstreams++];
-	uint8_t		wrap_byte = intVal(batches_plan_item(stage, HTABLE_BATCHES_WRAP_BYTE));
+	uint8_t		wrap_byte = planned_batches(stage)->wrap_byte;
 	bool		reversed = stage->batch.reversed;
 
 	*stream = (EntryStream) {head, {ranges, htable_ranges_none()}};
@@ -106,9 +106,9 @@ add_stream(IndexBatchStage *stage, const HtableRangeSet *head, HtableRangeSet *r
 static bool
 divide_into_streams(IndexBatchStage *stage, HtableRangeSet *ranges)
 {
-	bool		merges = boolVal(batches_plan_item(stage, HTABLE_BATCHES_MERGES));
+	bool		merges = planned_batches(stage)->merges;
 
-	if (ranges->nranges == 0 || (!merges && intVal(batches_plan_item(stage, HTABLE_BATCHES_WRAP_BYTE)) == 0))
+	if (ranges->nranges == 0 || (!merges && planned_batches(stage)->wrap_byte == 0))
 	{
 		add_stream(stage, NULL, ranges);
 		return true;
@@ -158,7 +158,7 @@ open_next_batch(IndexBatchStage *stage)
 	int64		max_entries = htable_index_max_entries(stage->source.desc);
 
 	if (batch->reversed && batch->is_partial && batch->limit > HTABLE_SHORT_READ &&
-		intVal(list_nth(htable_plan_item(stage->source.desc, HTABLE_PRIVATE_INDEX), HTABLE_INDEX_MAX_ENTRIES)) > 0)
+		stage->source.desc->plan.index->max_entries > 0)
 		max_entries /= REVERSE_BUDGET_DIVISOR;
 	MemoryContextReset(stage->batch_context);
 	qsort(stage->returned, stage->nreturned, sizeof(rc_bytes), htable_bytes_order);
@@ -190,29 +190,16 @@ open_next_batch(IndexBatchStage *stage)
 static Tuplesortstate *
 begin_sort(const IndexBatchStage *stage)
 {
-	const List *keys = batches_plan_item(stage, HTABLE_BATCHES_SORT_KEYS);
-	int			n = list_length(keys);
-	MemoryContext caller = MemoryContextSwitchTo(stage->source.desc->node->ss.ps.ps_ExprContext->ecxt_per_tuple_memory);
-	AttrNumber *columns = palloc_array(AttrNumber, n);
-	Oid		   *operators = palloc_array(Oid, n);
-	Oid		   *collations = palloc_array(Oid, n);
-	bool	   *nulls_first = palloc_array(bool, n);
-	Tuplesortstate *sort = NULL;
+	const HtablePlannedSortKeys *keys = &planned_batches(stage)->sort_keys;
+	MemoryContext caller;
+	Tuplesortstate *sort;
 
-	for (int i = 0; i < n; i++)
-	{
-		const List *key = list_nth(keys, i);
-
-		columns[i] = (AttrNumber) linitial_oid(key);
-		operators[i] = lsecond_oid(key);
-		collations[i] = lthird_oid(key);
-		nulls_first[i] = lfourth_oid(key);
-	}
-	MemoryContextSwitchTo(stage->run_context);
-	if (n > 0)
-		sort = tuplesort_begin_heap(stage->sorted_slot->tts_tupleDescriptor, n, columns, operators, collations,
-									nulls_first, work_mem, NULL, TUPLESORT_ALLOWBOUNDED);
-	if (n > 0 && stage->bound > 0)
+	if (keys->n == 0)
+		return NULL;
+	caller = MemoryContextSwitchTo(stage->run_context);
+	sort = tuplesort_begin_heap(stage->sorted_slot->tts_tupleDescriptor, keys->n, keys->columns, keys->operators,
+								keys->collations, keys->nulls_first, work_mem, NULL, TUPLESORT_ALLOWBOUNDED);
+	if (stage->bound > 0)
 		tuplesort_set_bound(sort, stage->bound);
 	MemoryContextSwitchTo(caller);
 	return sort;
@@ -252,9 +239,9 @@ index_batches_open(HtableSource *source, HtableRequest *request)
 {
 	IndexBatchStage *stage = (IndexBatchStage *) source;
 	const HtableScanDesc *desc = source->desc;
-	int			nparts = intVal(batches_plan_item(stage, HTABLE_BATCHES_SORTED_PARTS));
-	const List *limit = batches_plan_item(stage, HTABLE_BATCHES_LIMIT);
-	int64		wanted;
+	const HtablePlannedBatches *planned = planned_batches(stage);
+	int			nparts = planned->sorted_parts;
+	int64		wanted = FIRST_BATCH_ENTRIES;
 
 	Assert(stage->collected == NULL && stage->sorted == NULL && (nparts == 0 || request->entries == NULL));
 	*stage = (IndexBatchStage) {
@@ -264,10 +251,11 @@ index_batches_open(HtableSource *source, HtableRequest *request)
 	if (request->entries != NULL || (desc->index == NULL && nparts == 0))
 		return htable_source_open(source->input, request);
 	stage->values = request->values = htable_request_evaluate_operands(desc);
-	wanted = limit == NIL ? FIRST_BATCH_ENTRIES : htable_evaluate_limit_plus_offset(limit, &stage->values);
-	stage->bound = boolVal(batches_plan_item(stage, HTABLE_BATCHES_IS_BOUNDED)) ? Max(wanted, 0) : 0;
+	if (planned->limit != NULL)
+		wanted = htable_evaluate_limit_plus_offset(planned->limit, &stage->values);
+	stage->bound = planned->is_bounded ? Max(wanted, 0) : 0;
 	stage->collected = begin_sort(stage);
-	stage->batch.reversed = boolVal(batches_plan_item(stage, HTABLE_BATCHES_REVERSED));
+	stage->batch.reversed = planned->reversed;
 	if (wanted <= 0 || desc->index == NULL ||
 		!divide_into_streams(stage, htable_index_key_ranges_to_scan(desc, &stage->values)))
 		return (stage->is_open = htable_source_open(source->input, request)) || stage->collected != NULL;
@@ -298,7 +286,7 @@ precedes_unread_of_stream(const IndexBatchStage *stage, const EntryStream *strea
 		earlier = htable_ranges_end(ties).len == 0 ? htable_ranges_none() :
 			htable_ranges_compare(HTABLE_GT, htable_ranges_end(ties));
 	/* A sort key that the index lacks may put any of the row's ties before it. */
-	if (!boolVal(batches_plan_item(stage, HTABLE_BATCHES_ALL_SORT_KEYS)))
+	if (!planned_batches(stage)->has_all_sort_keys)
 		earlier = htable_ranges_union(list_make2(earlier, ties));
 	return htable_ranges_intersect(earlier, stream->unread)->nranges == 0;
 }
@@ -397,7 +385,7 @@ static bool
 sort_batch(IndexBatchStage *stage, HtableSourceRow *row)
 {
 	ForeignScanState *node = stage->source.desc->node;
-	bool		tests_quals = boolVal(batches_plan_item(stage, HTABLE_BATCHES_TESTS_QUALS));
+	bool		tests_quals = planned_batches(stage)->tests_quals;
 
 	while (next_new_row(stage, row))
 	{

@@ -57,7 +57,7 @@ typedef struct IndexStage
 /* One read of an index, and the row keys that it has found. */
 typedef struct IndexSearch
 {
-	const List *planned;		/* The index's description in the plan. */
+	const HtablePlannedIndexSearch *planned;
 	HtableIndex *index;			/* NULL if the index has changed since planning. */
 	const HtableIndexBatch *batch;	/* If not NULL, its ranges are read in key order. */
 	int64		limit;			/* Maximum number of entries to read; 0 for all. */
@@ -78,40 +78,35 @@ static const char too_many_keys[] = "The row keys exceed work_mem.";
 static const char too_many_entries[] = "The index lists too many rows.";
 static const char slice_comes_first[] = "The first rows of the table have enough matches.";
 
-static void *
-index_plan_item(const HtableScanDesc *desc, HtableIndexPlanItem item)
-{
-	return list_nth(htable_plan_item(desc, HTABLE_PRIVATE_INDEX), item);
-}
-
 static void
 index_stage_begin(HtableSource *source)
 {
-	source->desc->index = htable_index_rebuild_from_plan(source->desc->mapping,
-														 htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX));
+	HtableScanDesc *desc = source->desc;
+
+	desc->index = htable_index_rebuild_from_plan(desc->mapping, desc->plan.index->search.packed);
 }
 
 /* ---- ranges of entries ---- */
 
 static HtableRangeSet *
-key_ranges_of_index(const List *planned, const HtableIndex *index, const HtableValues *values)
+key_ranges_of_index(const HtablePlannedIndexSearch *planned, const HtableIndex *index, const HtableValues *values)
 {
-	int			first = intVal(list_nth(planned, HTABLE_INDEX_FIRST_EXPR));
+	int			first = planned->first_expr;
 	HtableValues own = {values->n - first, values->values + first, values->nulls + first, values->types + first};
 
-	return htable_pushdown_ranges(list_nth(planned, HTABLE_INDEX_CONDS), index->entries, &own);
+	return htable_pushdown_ranges(planned->conds, index->entries, &own);
 }
 
 HtableRangeSet *
 htable_index_key_ranges_to_scan(const HtableScanDesc *desc, const HtableValues *values)
 {
-	return key_ranges_of_index(htable_plan_item(desc, HTABLE_PRIVATE_INDEX), desc->index, values);
+	return key_ranges_of_index(&desc->plan.index->search, desc->index, values);
 }
 
 int64
 htable_index_max_entries(const HtableScanDesc *desc)
 {
-	int64		planned = intVal(index_plan_item(desc, HTABLE_INDEX_MAX_ENTRIES));
+	int64		planned = desc->plan.index->max_entries;
 
 	return planned > 0 ? planned : (int64) work_mem * 1024 / HTABLE_INDEX_KEY_OVERHEAD_BYTES;
 }
@@ -141,7 +136,7 @@ htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table,
 bool
 htable_index_key_for_row(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position)
 {
-	Bitmapset  *used = htable_pushdown_parts(index_plan_item(desc, HTABLE_INDEX_CONDS));
+	Bitmapset  *used = htable_pushdown_parts(desc->plan.index->search.conds);
 	const HtableRangeSet *set = htable_index_ranges_of_row(desc->index, desc->mapping, used, slot);
 
 	if (set->nranges == 0)
@@ -318,8 +313,7 @@ read_entries(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 	const char *obstacle;
 	rc_read		read = {
 		.raw = desc->images == NULL &&
-		(request->entries != NULL || !boolVal(list_nth(search->planned, HTABLE_INDEX_IS_FIXED)) ||
-		 list_nth(search->planned, HTABLE_INDEX_ARMS) != NULL),
+		(request->entries != NULL || !search->planned->is_fixed || search->planned->narms > 0),
 		.any_order = search->batch == NULL,.reversed = search->batch != NULL && search->batch->reversed,
 		.limit = search->limit > 0 ? search->limit - search->nentries : 0
 	};
@@ -358,30 +352,26 @@ add_single_row_keys(IndexSearch *search, HtableRangeSet *keys)
 	return NULL;
 }
 
-static const char *
-name_of_arm(const List *arms, int i)
-{
-	return strVal(list_nth(list_nth(arms, i), HTABLE_INDEX_NAME));
-}
-
 /* Adds the row keys of all arms of a union.  The arms of one index share a read. */
 static const char *
-read_arms(IndexStage *stage, const HtableRequest *request, IndexSearch *search, const List *arms)
+read_arms(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
 {
+	const HtablePlannedIndexSearch *arms = search->planned->arms;
+	int			narms = search->planned->narms;
 	HtableMapping *table = stage->source.desc->mapping;
 	HtableIndex row_key = {.entries = table};
 	const char *obstacle = NULL;
 
-	for (int first = 0, end = 0; first < list_length(arms) && obstacle == NULL; first = end)
+	for (int first = 0, end = 0; first < narms && obstacle == NULL; first = end)
 	{
-		HtableIndex *index = first == 0 ? search->index : name_of_arm(arms, first)[0] == '\0' ? &row_key :
-			htable_index_rebuild_from_plan(table, list_nth(arms, first));
+		HtableIndex *index = first == 0 ? search->index : arms[first].name[0] == '\0' ? &row_key :
+			htable_index_rebuild_from_plan(table, arms[first].packed);
 		List	   *ranges = NIL;
 
 		if (first > 0 && index != &row_key && (obstacle = why_index_is_unusable(stage, index)) != NULL)
 			return stop_using_index(search->index, obstacle, false);
-		for (; end < list_length(arms) && strcmp(name_of_arm(arms, end), name_of_arm(arms, first)) == 0; end++)
-			ranges = lappend(ranges, key_ranges_of_index(list_nth(arms, end), index, &request->values));
+		for (; end < narms && strcmp(arms[end].name, arms[first].name) == 0; end++)
+			ranges = lappend(ranges, key_ranges_of_index(&arms[end], index, &request->values));
 		obstacle = index == &row_key ? add_single_row_keys(search, htable_ranges_union(ranges)) :
 			read_entries(stage, request, search, index, htable_ranges_union(ranges));
 		search->index->is_lost |= index->is_lost;
@@ -397,10 +387,10 @@ static const char *
 search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
 {
 	const char *obstacle = why_index_is_unusable(stage, search->index);
-	const List *arms = list_nth(search->planned, HTABLE_INDEX_ARMS);
+	bool		is_union = search->planned->narms > 0;
 	MemoryContext caller;
 
-	Assert(arms == NIL || (search->batch == NULL && request->entries == NULL));
+	Assert(!is_union || (search->batch == NULL && request->entries == NULL));
 	search->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates", ALLOCSET_DEFAULT_SIZES);
 	if (obstacle != NULL)
 		return obstacle;
@@ -409,7 +399,7 @@ search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 	search->wanted = request->ranges;
 	search->capacity = 16;
 	search->keys = palloc_array(rc_range, search->capacity);
-	obstacle = arms != NIL ? read_arms(stage, request, search, arms) :
+	obstacle = is_union ? read_arms(stage, request, search) :
 		read_entries(stage, request, search, search->index,
 					 search->batch != NULL ? search->batch->ranges : request->entries != NULL ? request->entries :
 					 key_ranges_of_index(search->planned, search->index, &request->values));
@@ -424,12 +414,13 @@ static bool
 find_smaller_index(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
 {
 	const HtableScanDesc *desc = stage->source.desc;
-	ListCell   *lc;
+	const HtablePlannedIndex *planned = desc->plan.index;
 
-	foreach(lc, (List *) index_plan_item(desc, HTABLE_INDEX_ALTERNATIVES))
+	for (int i = 0; i < planned->nalternatives; i++)
 	{
+		const HtablePlannedIndexSearch *alternative = &planned->alternatives[i];
 		IndexSearch other = {
-			lfirst(lc), htable_index_rebuild_from_plan(desc->mapping, lfirst(lc)), NULL, search->limit
+			alternative, htable_index_rebuild_from_plan(desc->mapping, alternative->packed), NULL, search->limit
 		};
 
 		if (search_index(stage, request, &other) == NULL)
@@ -481,14 +472,17 @@ restrict_read_to_slice(IndexStage *stage, HtableRequest *request)
 static int64
 first_entry_limit(const HtableScanDesc *desc, const HtableRequest *request, int64 slice_rows)
 {
+	const HtablePlannedIndex *planned = desc->plan.index;
+
 	if (slice_rows > 0)
-		return Max(intVal(index_plan_item(desc, HTABLE_INDEX_EXPECTED_ENTRIES)), slice_rows + HTABLE_READ_COST_IN_ROWS);
-	if (request->batch != NULL || request->entries != NULL)
-		return request->batch != NULL ? request->batch->limit : request->max_rows;
-	if (index_plan_item(desc, HTABLE_INDEX_ALTERNATIVES) == NULL &&
-		htable_pushdown_is_all(request->ranges, desc->mapping))
-		return intVal(index_plan_item(desc, HTABLE_INDEX_MAX_ENTRIES));
-	return Max(intVal(index_plan_item(desc, HTABLE_INDEX_EXPECTED_ENTRIES)), MIN_ENTRIES_TO_TRY_ALTERNATIVES);
+		return Max(planned->expected_entries, slice_rows + HTABLE_READ_COST_IN_ROWS);
+	if (request->batch != NULL)
+		return request->batch->limit;
+	if (request->entries != NULL)
+		return request->max_rows;
+	if (planned->nalternatives == 0 && htable_pushdown_is_all(request->ranges, desc->mapping))
+		return planned->max_entries;
+	return Max(planned->expected_entries, MIN_ENTRIES_TO_TRY_ALTERNATIVES);
 }
 
 /* Fills *search with the row keys to read, and returns NULL; or returns why the table must be scanned instead. */
@@ -496,7 +490,8 @@ static const char *
 find_row_keys(IndexStage *stage, const HtableRequest *request, bool slice_is_first, IndexSearch *search)
 {
 	const HtableScanDesc *desc = stage->source.desc;
-	int64		most = intVal(index_plan_item(desc, HTABLE_INDEX_MAX_ENTRIES));
+	const HtablePlannedIndex *planned = desc->plan.index;
+	int64		most = planned->max_entries;
 	int64		limit = stage->limit;
 	const char *obstacle;
 
@@ -511,15 +506,14 @@ find_row_keys(IndexStage *stage, const HtableRequest *request, bool slice_is_fir
 	if (slice_is_first && desc->index != NULL && !desc->index->is_lost)
 		return slice_comes_first;
 	/* An index that only gives the order lists all rows. */
-	if (request->batch == NULL && index_plan_item(desc, HTABLE_INDEX_CONDS) == NULL &&
-		index_plan_item(desc, HTABLE_INDEX_ALTERNATIVES) == NULL &&
+	if (request->batch == NULL && planned->search.conds == NIL && planned->nalternatives == 0 &&
 		desc->mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW)
 		return too_many_entries;
 	if (stage->slice_rows > 0)
 		limit = Min(limit, most);
 	for (;; limit = Min(limit * HTABLE_INDEX_LIMIT_GROWTH, most))
 	{
-		*search = (IndexSearch) {htable_plan_item(desc, HTABLE_PRIVATE_INDEX), desc->index, request->batch, limit};
+		*search = (IndexSearch) {&planned->search, desc->index, request->batch, limit};
 		obstacle = search_index(stage, request, search);
 		if (obstacle != too_many_entries || request->entries != NULL)
 			return obstacle;
@@ -564,7 +558,7 @@ restrict_read_to_keys(const HtableScanDesc *desc, HtableRequest *request, const 
 {
 	rc_read    *read = &request->read;
 
-	read->as_listed = htable_plan_flag(desc, HTABLE_PRIVATE_MERGED);
+	read->as_listed = desc->plan.merges_buckets;
 	read->salt_buckets = 0;
 	if (read->as_listed)
 		qsort_arg(search->keys, search->nkeys, sizeof(rc_range), compare_unsalted_keys, desc->mapping);
@@ -629,15 +623,16 @@ static bool
 index_stage_open(HtableSource *source, HtableRequest *request)
 {
 	IndexStage *stage = (IndexStage *) source;
+	const HtablePlannedIndex *planned = source->desc->plan.index;
 
 	if (stage->first_read_at == 0)
 		stage->first_read_at = htable_instant_now();
 	stage->run_context = CurrentMemoryContext;
-	stage->slice_rows = request->entries != NULL || request->read.as_listed ? 0 :
-		intVal(index_plan_item(source->desc, HTABLE_INDEX_SLICE_ROWS));
+	stage->slice_rows = 0;
+	if (request->entries == NULL && !request->read.as_listed)
+		stage->slice_rows = planned->slice_rows;
 	stage->limit = first_entry_limit(source->desc, request, stage->slice_rows);
-	return open_input(stage, request,
-					  stage->slice_rows > 0 && boolVal(index_plan_item(source->desc, HTABLE_INDEX_SLICE_IS_FIRST)));
+	return open_input(stage, request, stage->slice_rows > 0 && planned->slice_is_first);
 }
 
 /* Continues after a slice that has not filled the page.  Returns false if nothing is left to read. */
@@ -688,22 +683,22 @@ static void
 index_stage_explain(HtableSource *source, HtableExplainSection part, const HtableCounters *counters, ExplainState *es)
 {
 	const char *not_used_reason = ((IndexStage *) source)->not_used_reason;
-	const List *batches = htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX_BATCHES);
-	const List *arms = index_plan_item(source->desc, HTABLE_INDEX_ARMS);
-	const char *names = strVal(index_plan_item(source->desc, HTABLE_INDEX_NAME));
+	const HtablePlannedBatches *batches = source->desc->plan.index_batches;
+	const HtablePlannedIndexSearch *search = &source->desc->plan.index->search;
+	const char *names = search->name;
 
 	if (part != HTABLE_EXPLAIN_QUALS)
 		return;
-	for (int i = 1; i < list_length(arms); i++)
+	for (int i = 1; i < search->narms; i++)
 	{
-		const char *name = name_of_arm(arms, i);
+		const char *name = search->arms[i].name;
 
-		if (strcmp(name, name_of_arm(arms, i - 1)) != 0)
+		if (strcmp(name, search->arms[i - 1].name) != 0)
 			names = psprintf("%s or %s%s", names, name[0] != '\0' ? "index " : "row key", name);
 	}
 	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key", names), es);
-	if (batches != NIL)
-		ExplainPropertyText("Index Batches", intVal(list_nth(batches, HTABLE_BATCHES_SORTED_PARTS)) > 0 ?
+	if (batches != NULL)
+		ExplainPropertyText("Index Batches", batches->sorted_parts > 0 ?
 							"in the order of the query, up to its LIMIT" : "until the query stops", es);
 	if (not_used_reason != NULL)
 		ExplainPropertyText("Index Not Used", not_used_reason, es);

@@ -50,11 +50,10 @@ typedef struct LookupJoinStage
 {
 	HtableSource source;
 	HtableOuterBatch *outer_batch;
-	int			first;			/* Index of this scan's first operand among an outer row's values. */
-	List	   *expr_indexes;	/* For each operand that an outer row supplies, its position in fdw_exprs. */
+	const HtablePlannedLookup *planned;
 
-	HtableEarlyStop early_stop;
-	uint64		given_up_batch; /* Sequence number of the last batch that has had too many matches for that. */
+	/* Sequence number of the last batch that has had too many matches for a join that may stop early. */
+	uint64		given_up_batch;
 
 	int		   *columns;		/* The decoded columns, as attnum - 1. */
 	int			ncolumns;
@@ -86,15 +85,12 @@ lookup_stage_begin(HtableSource *source)
 	LookupJoinStage *lookup = (LookupJoinStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
-	List	   *planned = htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP);
-	int			param = intVal(list_nth(planned, HTABLE_LOOKUP_PARAM));
+	int			param = desc->plan.lookup->param;
 	int			member = -1;
 
 	lookup->outer_batch = (HtableOuterBatch *) DatumGetPointer(estate->es_param_exec_vals[param].value);
 	lookup->outer_batch->scans = lappend(lookup->outer_batch->scans, desc->node);
-	lookup->first = intVal(list_nth(planned, HTABLE_LOOKUP_FIRST));
-	lookup->expr_indexes = (List *) list_nth(planned, HTABLE_LOOKUP_EXPR_INDEXES);
-	lookup->early_stop = intVal(list_nth(planned, HTABLE_LOOKUP_EARLY_STOP));
+	lookup->planned = desc->plan.lookup;
 	lookup->columns = palloc(sizeof(int) * Max(desc->mapping->natts, 1));
 	while ((member = bms_next_member(desc->decoder->attnos, member)) >= 0)
 		lookup->columns[lookup->ncolumns++] = member - 1;
@@ -145,20 +141,20 @@ key_ranges_of_outer_batch(LookupJoinStage *lookup, const HtableValues *values, b
 {
 	HtableScanDesc *desc = lookup->source.desc;
 	const HtableOuterBatch *outer_batch = lookup->outer_batch;
-	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
+	List	   *conds = desc->plan.key_conds;
 	MemoryContext caller = MemoryContextSwitchTo(lookup->context);
 	List	   *sets = NIL;
 
 	lookup->ranges = palloc(sizeof(HtableRangeSet *) * (lookup->to - lookup->from));
 	for (int row = lookup->from; row < lookup->to; row++)
 	{
-		Size		first = (Size) row * outer_batch->nvalues + lookup->first;
+		Size		first = (Size) row * outer_batch->nvalues + lookup->planned->first_value;
 		const HtableRangeSet *set;
 
-		foreach_int(index, lookup->expr_indexes)
+		foreach_int(expr_index, lookup->planned->expr_indexes)
 		{
-			values->values[index] = outer_batch->values[first];
-			values->nulls[index] = outer_batch->nulls[first++];
+			values->values[expr_index] = outer_batch->values[first];
+			values->nulls[expr_index] = outer_batch->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
 		set = of_index ? htable_index_key_ranges_to_scan(desc, values) :
@@ -401,12 +397,13 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 {
 	HtableScanDesc *desc = lookup->source.desc;
 	HtableRequest request = {.values = htable_request_evaluate_operands(desc)};
+	HtableEarlyStop early_stop = lookup->planned->early_stop;
 	BatchRead	read;
 
 	/* A LIMIT that a whole batch has not satisfied is large enough for further batches. */
-	if (lookup->early_stop == HTABLE_STOP_AT_LIMIT && lookup->outer_batch->batch == 1)
+	if (early_stop == HTABLE_STOP_AT_LIMIT && lookup->outer_batch->batch == 1)
 		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_LIMIT * n;
-	else if (lookup->early_stop == HTABLE_STOP_AT_MATCH)
+	else if (early_stop == HTABLE_STOP_AT_MATCH)
 		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_EXISTS * n;
 	MemoryContextReset(lookup->context);
 	lookup->rows = NULL;
@@ -419,11 +416,11 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 	if (desc->index != NULL)
 		request.entries = key_ranges_of_outer_batch(lookup, &request.values, true, NULL);
 	read = read_into_cache(lookup, request);
-	if (read.is_cut_short && lookup->early_stop == HTABLE_STOP_AT_MATCH)
+	if (read.is_cut_short && early_stop == HTABLE_STOP_AT_MATCH)
 		read = desc->index == NULL && desc->mapping->options->salt_buckets <= 1 ?
 			(BatchRead) {read_behind_large_groups(lookup, request, read)} :
 			read_without_large_groups(lookup, request, read);
-	if (read.is_cut_short && (read.fits || lookup->early_stop == HTABLE_STOP_AT_LIMIT))
+	if (read.is_cut_short && (read.fits || early_stop == HTABLE_STOP_AT_LIMIT))
 		lookup->given_up_batch = lookup->batch;
 	if (!read.fits || read.is_cut_short)
 	{

@@ -27,21 +27,4 @@ typedef struct HtableOuterBatch
 	int64		reads;			/* Number of reads that the lookups took. */
 } HtableOuterBatch;
 
-/* Why a join may not need all matches of its outer rows. */
-typedef enum HtableEarlyStop
-{
-	HTABLE_STOP_NEVER,
-	HTABLE_STOP_AT_LIMIT,		/* The query may end after the matches of the first outer rows. */
-	HTABLE_STOP_AT_MATCH		/* A semi-join or anti-join needs one match of each outer row. */
-} HtableEarlyStop;
-
-/* Positions in the List of fdw_private that describes the inner scan of a lookup join (HTABLE_PRIVATE_LOOKUP). */
-typedef enum HtableLookupJoinPlanItem
-{
-	HTABLE_LOOKUP_PARAM,		/* Integer: ID of the executor parameter that points to the batch. */
-	HTABLE_LOOKUP_FIRST,		/* Integer: index of this scan's first value among an outer row's values. */
-	HTABLE_LOOKUP_EXPR_INDEXES, /* IntList: for each of this scan's values, its position in fdw_exprs. */
-	HTABLE_LOOKUP_EARLY_STOP	/* Integer: an HtableEarlyStop. */
-} HtableLookupJoinPlanItem;
-
 #endif							/* HTABLE_LOOKUP_H */

@@ -41,9 +41,9 @@ htable_mob_check_begin(const HtableScanDesc *desc, Cost cost)
 	bool		marked = false;
 	rc_error	err;
 
-	if (cost < MIN_SCAN_COST_FOR_MOB_CHECK || !htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE) ||
+	if (cost < MIN_SCAN_COST_FOR_MOB_CHECK || !desc->plan.takes_all_rows ||
 		(target != NULL && target->operation != CMD_SELECT) ||
-		mapping->options->shape == HTABLE_SHAPE_CELLS || htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS) == NULL)
+		mapping->options->shape == HTABLE_SHAPE_CELLS || desc->plan.cell_conds == NIL)
 		return false;
 	families = htable_families_now(desc->connection, mapping->table_name, MOB_CHECK_TIMEOUT_MS, &err);
 	for (int i = 0; families != NULL && i < mapping->natts + mapping->nmembers; i++)

@@ -107,16 +107,16 @@ scan_may_still_reach_key(const OpenScan *scan, rc_bytes key, bool is_new)
 		return false;
 	if (scan->row == NULL)
 		return true;
-	if (htable_plan_flag(desc, HTABLE_PRIVATE_ANY_ORDER))
+	if (desc->plan.any_order)
 		return is_new;
 	at = scan->row->key;
-	if (htable_plan_flag(desc, HTABLE_PRIVATE_MERGED))
+	if (desc->plan.merges_buckets)
 	{
 		key = unsalted;
 		at = (rc_bytes) {at.data + 1, at.len - 1};
 	}
 	cmp = htable_bytes_compare(key, at);
-	return htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED) ? cmp < 0 : cmp > 0;
+	return desc->plan.reversed ? cmp < 0 : cmp > 0;
 }
 
 const char *

@@ -148,7 +148,7 @@ htable_note_width_of_rows(const HtableScanDesc *desc)
 {
 	const rc_scanner_stats *stats = &desc->counters.stats;
 
-	if (intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER)) == HTABLE_MARKER_TIMES &&
+	if (desc->plan.marker_rule == HTABLE_MARKER_TIMES &&
 		htable_qualifiers_of_columns(desc->mapping, desc->decoder->attnos) != NIL)
 	{
 		htable_note_size_of_cells(desc->mapping->relid, stats, false);

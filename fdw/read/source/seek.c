@@ -375,12 +375,12 @@ groups_are_small(SeekStage *seek, HtableRangeSet *ranges)
 static void
 stop_skipping_distinct_groups(SeekStage *seek)
 {
-	const List *planned = htable_plan_item(seek->source.desc, HTABLE_PRIVATE_SEEK);
+	const HtablePlannedSeek *planned = seek->source.desc->plan.seek;
 
 	seek->group_parts = 0;
 	seek->counting = NOTHING_IS_HIDDEN;
-	seek->nsigned_parts = intVal(list_nth(planned, HTABLE_SEEK_PROMISED));
-	seek->request.is_forward |= seek->reversed && !boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED));
+	seek->nsigned_parts = planned->promised_parts;
+	seek->request.is_forward |= seek->reversed && !planned->is_ordered;
 	/* All remaining rows are returned now, so only the groups before them need the second pass. */
 	if (seek->second_pass != NULL && seek->pieces[0].keys->nranges > 0)
 	{
@@ -457,21 +457,20 @@ way_to_count_rejections(const SeekStage *seek)
 	const HtableScanDesc *desc = seek->source.desc;
 
 	if (seek->request.test == NULL && seek->request.time_from <= 0 && desc->mapping->row_ttl == 0 &&
-		intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER)) != HTABLE_MARKER_CLAUSE)
+		desc->plan.marker_rule != HTABLE_MARKER_CLAUSE)
 		return NOTHING_IS_HIDDEN;
 	return desc->mapping->options->shape == HTABLE_SHAPE_ROW &&
-		intVal(htable_plan_item(desc, HTABLE_PRIVATE_ROW_BYTES)) < HTABLE_MIN_BYTES_OF_LARGE_VALUES ?
+		desc->plan.row_bytes < HTABLE_MIN_BYTES_OF_LARGE_VALUES ?
 		TEST_ROWS_HERE : READ_IN_SLICES;
 }
 
 /* Rejections count only if the stage can turn to a forward scan, and if the statement's budget allows it. */
 static void
-begin_counting_rejections(SeekStage *seek, const List *planned)
+begin_counting_rejections(SeekStage *seek, const HtablePlannedSeek *planned)
 {
-	int			rows = intVal(list_nth(planned, HTABLE_SEEK_ROWS));
+	int			rows = planned->rows;
 	HtableCharge charge = htable_budget();
-	bool		counts = seek->reversed && seek->group_parts > 0 &&
-		!boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED)) &&
+	bool		counts = seek->reversed && seek->group_parts > 0 && !planned->is_ordered &&
 		(charge == NULL || rows <= charge(0));
 
 	seek->counting = counts ? way_to_count_rejections(seek) : NOTHING_IS_HIDDEN;
@@ -484,17 +483,17 @@ static void
 begin_pass(SeekStage *seek, HtableRangeSet *keys, HtableRangeSet *second_pass)
 {
 	const HtableScanDesc *desc = seek->source.desc;
-	const List *planned = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
+	const HtablePlannedSeek *planned = desc->plan.seek;
 
 	seek->second_pass = second_pass;
 	seek->request.is_forward = second_pass != NULL;
-	seek->reversed = htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED) && second_pass == NULL;
+	seek->reversed = desc->plan.reversed && second_pass == NULL;
 	seek->nsigned_parts = list_length(seek->signed_parts);
-	seek->group_parts = htable_plan_distinct_parts(desc);
+	seek->group_parts = planned->distinct_parts;
 	seek->group.keys = NULL;
 	seek->batch = seek->needed + seek->with_ties;
-	seek->reads_left_to_skip = seek->needed > 0 ? intVal(list_nth(planned, HTABLE_SEEK_BUDGET)) : 0;
-	seek->trial_seeks_left = intVal(list_nth(planned, HTABLE_SEEK_TRIAL));
+	seek->reads_left_to_skip = seek->needed > 0 ? planned->max_reads : 0;
+	seek->trial_seeks_left = planned->trial_seeks;
 	begin_counting_rejections(seek, planned);
 	/* Each read also fetches one extra row for each uncommitted change. */
 	if (desc->pending != NULL)
@@ -547,16 +546,18 @@ seek_stage_open(HtableSource *source, HtableRequest *request)
 {
 	SeekStage  *seek = (SeekStage *) source;
 	const HtableScanDesc *desc = source->desc;
-	const List *planned = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
-	const List *count = list_nth(planned, HTABLE_SEEK_COUNT);
-	int64		needed = count != NIL ? htable_evaluate_limit_plus_offset(count, &request->values) : 1;
+	const HtablePlannedSeek *planned = desc->plan.seek;
+	int64		needed = 1;
 
+	if (planned->group_limit != NULL)
+		needed = htable_evaluate_limit_plus_offset(planned->group_limit, &request->values);
 	if (request->is_empty || needed < 0)
 		return false;
+	if (needed > planned->max_group_limit)
+		needed = 0;
 	*seek = (SeekStage) {
-		*source, *request,.signed_parts = list_nth(planned, HTABLE_SEEK_SIGNED),
-		.needed = needed <= intVal(list_nth(planned, HTABLE_SEEK_MAX_COUNT)) ? needed : 0,
-		.with_ties = boolVal(list_nth(planned, HTABLE_SEEK_WITH_TIES)),.acceptance.time_to = request->as_of.time_to
+		*source, *request,.signed_parts = planned->signed_parts,.needed = needed,
+		.with_ties = planned->with_ties,.acceptance.time_to = request->as_of.time_to
 	};
 	htable_columnset_accept(&seek->acceptance, desc->mapping, request->test);
 	seek->group.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw group", ALLOCSET_SMALL_SIZES);
@@ -564,8 +565,7 @@ seek_stage_open(HtableSource *source, HtableRequest *request)
 		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan",
 												  ALLOCSET_DEFAULT_SIZES);
 	seek->pieces = palloc_array(UnreadKeyInterval, 1 + 2 * list_length(seek->signed_parts));
-	begin_pass(seek, htable_ranges_all(),
-			   boolVal(list_nth(planned, HTABLE_SEEK_BOTH_ENDS)) ? htable_ranges_all() : NULL);
+	begin_pass(seek, htable_ranges_all(), planned->both_ends ? htable_ranges_all() : NULL);
 	return true;
 }
 

@@ -68,7 +68,7 @@ fetch_column_families(const HtableScanDesc *desc)
 static void
 explain_filtered_mob_columns(const HtableScanDesc *desc, ExplainState *es)
 {
-	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
+	List	   *conds = desc->plan.cell_conds;
 	const HtableFamilies *families;
 	StringInfoData out;
 

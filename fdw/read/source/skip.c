@@ -244,18 +244,16 @@ narrow_ranges_by_key_prefixes(SkipScanRangeSearch *search, HtableRangeSet *keys,
 HtableRangeSet *
 htable_skip_scan_key_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRangeSet *keys, bool *gave_up)
 {
-	List	   *planned = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
+	const HtablePlannedSkip *planned = desc->plan.skip;
 	SkipScanRangeSearch search = {desc, values};
 	HtableAsOf	as_of;
 
-	if (planned == NIL ||
-		!htable_asof_resolve_for_scan(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), desc->mapping,
-									  desc->as_of_setting, values, &as_of))
+	if (planned == NULL ||
+		!htable_asof_resolve_for_scan(desc->plan.as_of_conds, desc->mapping, desc->as_of_setting, values, &as_of))
 		return keys;
-	search.conds = list_concat_copy(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS),
-									list_nth(planned, HTABLE_SKIP_CONDS));
-	search.prefix_end_parts = list_nth(planned, HTABLE_SKIP_LEVELS);
-	search.key_reads_left = intVal(list_nth(planned, HTABLE_SKIP_BUDGET));
+	search.conds = list_concat_copy(desc->plan.key_conds, planned->conds);
+	search.prefix_end_parts = planned->probed_parts;
+	search.key_reads_left = planned->max_probes;
 	search.time_to = as_of.time_to;
 	keys = htable_ranges_intersect(keys, htable_pushdown_ranges(search.conds, desc->mapping, values));
 	narrow_ranges_by_key_prefixes(&search, keys, 0);

@@ -281,8 +281,7 @@ open_snapshot_scan(HtableSource *source, HtableRequest *request)
 {
 	const HtableScanDesc *desc = source->desc;
 
-	if (htable_enable_projection && request->conds == NIL && htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER) == NIL &&
-		htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NIL)
+	if (htable_enable_projection && request->conds == NIL && desc->plan.prefilter == NULL && desc->plan.spool == NULL)
 	{
 		request->read.uses_value = decoder_needs_cell_value;
 		request->read.uses_value_ctx = desc->decoder;

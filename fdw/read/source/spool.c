@@ -106,19 +106,35 @@ foreign_scan_plan(const RescanCacheStage *spool)
 }
 
 /*
- * Returns one of the planner's estimates for caching rows. If the plan has none, the rows are few, and caching them
- * costs as much as one execution of the scan.
+ * Returns the planner's estimates for caching rows.  If the plan has none, the rows are few, and caching them costs as
+ * much as one execution of the scan.
  */
-static double
-planned_cache_estimate(const RescanCacheStage *spool, HtableSpoolEstimate what)
+static HtablePlannedSpool
+cache_estimates(const RescanCacheStage *spool)
 {
-	List	   *estimates = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_SPOOL);
-	const HtableIndex *index = spool->source.desc->index;
-	bool		by_index = what == HTABLE_SPOOL_RUN_COST && index != NULL && !index->is_lost;
+	const HtablePlannedSpool *planned = spool->source.desc->plan.spool;
+	Cost		one_run = foreign_scan_plan(spool)->scan.plan.total_cost;
 
-	if (estimates == NIL || by_index)
-		return what == HTABLE_SPOOL_BYTES ? 0 : foreign_scan_plan(spool)->scan.plan.total_cost;
-	return DatumGetFloat8(list_nth_node(Const, estimates, what)->constvalue);
+	if (planned != NULL)
+		return *planned;
+	return (HtablePlannedSpool) {.run_cost = one_run,.copy_cost = one_run,.bytes = 0,.rows_read = one_run};
+}
+
+static bool
+reads_by_index(const RescanCacheStage *spool)
+{
+	const HtableIndex *index = spool->source.desc->index;
+
+	return index != NULL && !index->is_lost;
+}
+
+/* The planner's estimate for the cache is that of a run without the index. */
+static Cost
+planned_cost_of_run(const RescanCacheStage *spool)
+{
+	if (reads_by_index(spool))
+		return foreign_scan_plan(spool)->scan.plan.total_cost;
+	return cache_estimates(spool).run_cost;
 }
 
 /* Returns the cost of the RPCs and rows of all executions. */
@@ -127,19 +143,19 @@ cost_of_reads(const RescanCacheStage *spool)
 {
 	const HtableCapabilities *can = spool->source.desc->mapping->options->can;
 	rc_scanner_stats stats = spool->source.desc->counters.stats;
+	HtablePlannedSpool estimates = cache_estimates(spool);
 
 	htable_source_each(spool->source.input, count, &stats);
-	return (stats.rpcs + stats.storage_requests) * can->call_cost + Max(stats.examined, stats.rows) *
-		planned_cache_estimate(spool, HTABLE_SPOOL_COPY_COST) / planned_cache_estimate(spool, HTABLE_SPOOL_ROWS_READ);
+	return (stats.rpcs + stats.storage_requests) * can->call_cost +
+		Max(stats.examined, stats.rows) * estimates.copy_cost / estimates.rows_read;
 }
 
 static bool
 reads_in_index_order(const RescanCacheStage *spool)
 {
-	const HtableIndex *index = spool->source.desc->index;
-	const List *batches = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_INDEX_BATCHES);
+	const HtablePlannedBatches *batches = spool->source.desc->plan.index_batches;
 
-	return index != NULL && !index->is_lost && batches != NIL && list_nth(batches, HTABLE_BATCHES_SORT_KEYS) != NIL;
+	return reads_by_index(spool) && batches != NULL && batches->sort_keys.n > 0;
 }
 
 /*
@@ -189,23 +205,25 @@ static void
 find_params_of_key_ranges(RescanCacheStage *spool)
 {
 	const HtableScanDesc *desc = spool->source.desc;
-	List	   *limit = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
+	const HtablePlannedLimit *limit = desc->plan.limit;
+	int			nexprs = list_length(foreign_scan_plan(spool)->fdw_exprs);
 	Bitmapset  *tested = NULL;
-	List	   *index = htable_plan_item(desc, HTABLE_PRIVATE_INDEX);
-	/* The operands for a secondary index come last in fdw_exprs, and the cache is filled without the index. */
-	int			nexprs = index != NIL ? intVal(list_nth(index, HTABLE_INDEX_FIRST_EXPR)) :
-		list_length(foreign_scan_plan(spool)->fdw_exprs);
 
-	spool->price = planned_cache_estimate(spool, HTABLE_SPOOL_COPY_COST);
+	/* The operands for a secondary index come last in fdw_exprs, and the cache is filled without the index. */
+	if (desc->plan.index != NULL)
+		nexprs = desc->plan.index->search.first_expr;
+	spool->price = cache_estimates(spool).copy_cost;
 	/* In a table with one SQL row per cell, conditions on cells select cells rather than rows. */
 	if (desc->mapping->options->shape == HTABLE_SHAPE_ROW)
-		tested = htable_filterplan_places(htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS));
+		tested = htable_filterplan_places(desc->plan.cell_conds);
 	/* The scan node checks the key filter and upper bounds on the timestamp, so the cache can do without them. */
-	tested = bms_join(tested, htable_filterplan_places(htable_plan_item(desc, HTABLE_PRIVATE_KEY_FILTER)));
-	tested = bms_join(tested, htable_filterplan_places(htable_plan_item(desc, HTABLE_PRIVATE_TIME_END_CONDS)));
+	tested = bms_join(tested, htable_filterplan_places(desc->plan.key_filter));
+	tested = bms_join(tested, htable_filterplan_places(desc->plan.time_end_conds));
 	for (int i = 0; i < nexprs; i++)
 	{
-		if (!bms_is_member(i, tested) && !list_member_int(limit, i) &&
+		bool		is_limit = limit != NULL && (i == limit->count_expr || i == limit->offset_expr);
+
+		if (!bms_is_member(i, tested) && !is_limit &&
 			collect_exec_params(list_nth(foreign_scan_plan(spool)->fdw_exprs, i), &spool->key_range_params))
 			spool->is_uncacheable = true;
 	}
@@ -291,9 +309,8 @@ caching_beats_rescanning(RescanCacheStage *spool)
 					   (spool->runs + 1 == rint(spool->planned_runs) ? 0 : losses->worst) +
 					   remaining * (losses->total - losses->worst) / spool->runs);
 	else
-		expected = remaining * spool->complete_runs / spool->runs *
-			planned_cache_estimate(spool, HTABLE_SPOOL_RUN_COST);
-	return expected * EQUAL_COST_FUZZ_FACTOR > planned_cache_estimate(spool, HTABLE_SPOOL_COPY_COST);
+		expected = remaining * spool->complete_runs / spool->runs * planned_cost_of_run(spool);
+	return expected * EQUAL_COST_FUZZ_FACTOR > cache_estimates(spool).copy_cost;
 }
 
 /* Should this execution of the scan read all rows into the cache, for later rescans? */
@@ -309,11 +326,11 @@ should_fill_cache(RescanCacheStage *spool, const HtableRequest *request)
 	if (spool->by_spent && (spool->runs < 2 || spool->complete_runs == spool->runs || spool->spent < spool->price))
 		return false;
 	/* Runs that end early, batches of an index and trials of a join may stay within a budget that the table exceeds. */
-	if (charge != NULL && planned_cache_estimate(spool, HTABLE_SPOOL_ROWS_READ) > charge(0) &&
+	if (charge != NULL && cache_estimates(spool).rows_read > charge(0) &&
 		(spool->by_spent || spool->source.desc->trial != NULL ||
 		 (request->batch != NULL && reads_in_index_order(spool))))
 		return false;
-	spool->too_large = cache_would_exceed_size_limit(planned_cache_estimate(spool, HTABLE_SPOOL_BYTES));
+	spool->too_large = cache_would_exceed_size_limit(cache_estimates(spool).bytes);
 	return !spool->too_large;
 }
 
@@ -546,7 +563,7 @@ static void
 fill_row_cache(RescanCacheStage *spool, HtableRequest request)
 {
 	const HtableScanDesc *desc = spool->source.desc;
-	List	   *ends = conds_unchanged_by_rescans(spool, htable_plan_item(desc, HTABLE_PRIVATE_TIME_END_CONDS));
+	List	   *ends = conds_unchanged_by_rescans(spool, desc->plan.time_end_conds);
 	MemoryContext caller;
 	bool		all;
 
@@ -584,7 +601,7 @@ static bool
 has_walked_whole_index(const RescanCacheStage *spool, const HtableIndexBatch *batch)
 {
 	return batch != NULL && batch->last_entry.len == 0 && batch->limit > HTABLE_READ_COST_IN_ROWS &&
-		list_nth(htable_plan_item(spool->source.desc, HTABLE_PRIVATE_INDEX), HTABLE_INDEX_CONDS) == NULL;
+		spool->source.desc->plan.index->search.conds == NIL;
 }
 
 /*
@@ -605,7 +622,7 @@ open_input(RescanCacheStage *spool, HtableRequest *request)
 	if (!reads_in_index_order(spool))
 		return true;
 	if (request->listed.index == NULL)
-		loss = planned_cache_estimate(spool, HTABLE_SPOOL_COPY_COST);
+		loss = cache_estimates(spool).copy_cost;
 	else if (losses->has_had_batch && has_walked_whole_index(spool, request->batch))
 		loss = foreign_scan_plan(spool)->scan.plan.total_cost;
 	else if (losses->has_had_batch)

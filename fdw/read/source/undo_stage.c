@@ -260,7 +260,7 @@ read_selects_cell(const UndoStage *undo, const rc_cell *cell)
 	const HtableScanDesc *desc = undo->source.desc;
 	const rc_read *read = &undo->request.read;
 	bool		selects = read->ncolumns == 0 ||
-		(intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER_ATTNO)) != 0 &&
+		(desc->plan.marker_attno != 0 &&
 		 htable_mapping_reads_family(desc->mapping, cell->family)) ||
 		htable_column_list_has((HtableColumnList) {read->columns, read->ncolumns}, cell->family, cell->qualifier);
 
@@ -308,7 +308,7 @@ static int
 count_rows_to_fetch(const UndoStage *undo)
 {
 	int			last = list_length(undo->fetched);
-	int			row_bytes = intVal(htable_plan_item(undo->source.desc, HTABLE_PRIVATE_ROW_BYTES));
+	int			row_bytes = undo->source.desc->plan.row_bytes;
 	bool		grows = undo->next_fetched == last && has_memory_left(undo);
 	int			n = grows ? Max(last * FETCHED_ROWS_GROWTH, FIRST_FETCHED_ROWS) : last / 2;
 

@@ -98,12 +98,12 @@ htable_scan_may_name_columns(const HtableScanDesc *desc)
 {
 	const HtableMapping *mapping = desc->mapping;
 	const HtableDecoder *decoder = desc->decoder;
-	HtableMarkerRule rule = intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
+	HtableMarkerRule rule = desc->plan.marker_rule;
 
 	if (rule == HTABLE_MARKER_EXPECTED)
 		return decoder->target == NULL && (desc->pending == NULL || decoder->nmaps == 0);
 	if ((rule != HTABLE_MARKER_FAMILIES && rule != HTABLE_MARKER_FILTER && rule != HTABLE_MARKER_TIMES) ||
-		!htable_plan_flag(desc, HTABLE_PRIVATE_POINTS) || !htable_enable_projection ||
+		!desc->plan.lists_keys || !htable_enable_projection ||
 		!mapping->options->can->has_servers || mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0 ||
 		decoder->want_timestamp || decoder->nwanted + decoder->nmaps == 0 ||
 		(desc->pending != NULL && decoder->nmaps > 0))

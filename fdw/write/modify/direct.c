@@ -17,24 +17,26 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	EState	   *estate = node->ss.ps.state;
 	HtableScan *scan;
 	HtableDirect *direct;
-	List	   *planned;
+	const HtablePlannedDirect *planned;
 
 	htableBeginForeignScan(node, eflags);
 	scan = node->fdw_state;
-	planned = htable_plan_item(&scan->desc, HTABLE_PRIVATE_DIRECT);
-	direct = intVal(list_nth(planned, HTABLE_DIRECT_SIGN)) == 0 ? htable_make_direct_overwrite() :
-		htable_increment_make();
+	planned = scan->desc.plan.direct;
+	if (planned->sign == 0)
+		direct = htable_make_direct_overwrite();
+	else
+		direct = htable_increment_make();
 	scan->direct = direct;
 	htable_direct_begin(direct, htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE, false,
 													(eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0, NULL),
-						htable_mapping_column(scan->desc.mapping, intVal(list_nth(planned, HTABLE_DIRECT_ATTNO))));
+						htable_mapping_column(scan->desc.mapping, planned->attno));
 	htable_indexes_check_write(scan->desc.mapping, direct->modify->userid, CMD_UPDATE,
 							   bms_make_singleton(direct->column->attnum));
-	direct->expr = list_nth(scan->desc.exprs, intVal(list_nth(planned, HTABLE_DIRECT_EXPR_INDEX)));
+	direct->expr = list_nth(scan->desc.exprs, planned->value_expr);
 	direct->econtext = node->ss.ps.ps_ExprContext;
 	direct->slot = node->ss.ss_ScanTupleSlot;
-	direct->sign = intVal(list_nth(planned, HTABLE_DIRECT_SIGN));
-	direct->sets_tag = boolVal(list_nth(planned, HTABLE_DIRECT_SET_TAG));
+	direct->sign = planned->sign;
+	direct->sets_tag = planned->sets_tag;
 	direct->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw keys of rows to change",
 											ALLOCSET_DEFAULT_SIZES);
 }
@@ -59,9 +61,9 @@ htableEndDirectModify(ForeignScanState *node)
 static void
 find_predicate_columns(HtableScan *scan, HtableDirect *direct)
 {
-	foreach_ptr(List, item, htable_plan_item(&scan->desc, HTABLE_PRIVATE_CELL_CONDS))
+	foreach_ptr(List, cond, scan->desc.plan.cell_conds)
 	{
-		HtableColumn *column = htable_mapping_column(scan->desc.mapping, intVal(lsecond(item)));
+		HtableColumn *column = htable_mapping_column(scan->desc.mapping, intVal(lsecond(cond)));
 
 		column->never_mob = true;
 		direct->tested = bms_add_member(direct->tested, column->attnum);

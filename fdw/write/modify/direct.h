@@ -12,15 +12,6 @@
 
 /* ---- direct_plan.c: recognizing a direct UPDATE ---- */
 
-/* Indexes into the list that a direct UPDATE's plan has as HTABLE_PRIVATE_DIRECT. */
-typedef enum HtableDirectUpdatePlanItem
-{
-	HTABLE_DIRECT_ATTNO,		/* Integer: attribute number of the updated column */
-	HTABLE_DIRECT_SIGN,			/* Integer: 1 for SET n = n + k, -1 for n - k, 0 for SET c = value */
-	HTABLE_DIRECT_EXPR_INDEX,	/* Integer: index in fdw_exprs of the increment or the new value */
-	HTABLE_DIRECT_SET_TAG		/* Boolean: the rows count for the command tag (canSetTag) */
-} HtableDirectUpdatePlanItem;
-
 /* Returns the reason why an UPDATE was planned with a scan instead of as a direct UPDATE. */
 extern const char *htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti,
 										  const HtableMapping *mapping);

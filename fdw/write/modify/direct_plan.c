@@ -18,9 +18,12 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
-/* Returns NULL if the subplan is a plain foreign scan of row keys that the statement lists; otherwise the reason. */
+/*
+ * Returns NULL, with *planned filled in, if the subplan is a plain foreign scan of row keys that the statement lists;
+ * otherwise the reason.
+ */
 static const char *
-why_scan_bars_direct_update(PlannerInfo *root, const ForeignScan *scan, Index rti)
+why_scan_bars_direct_update(PlannerInfo *root, const ForeignScan *scan, Index rti, HtableScanPlan *planned)
 {
 	if (root->parse->resultRelation != (int) rti)
 		return "The statement names a parent of the table.";
@@ -31,11 +34,12 @@ why_scan_bars_direct_update(PlannerInfo *root, const ForeignScan *scan, Index rt
 	if (!IsA(scan, ForeignScan) || scan->scan.scanrelid != rti || scan->scan.plan.qual != NIL ||
 		scan->operation != CMD_SELECT)
 		return "PostgreSQL must evaluate a condition or a join.";
-	if (list_nth(scan->fdw_private, HTABLE_PRIVATE_TIME_CONDS) != NULL ||
-		list_nth(scan->fdw_private, HTABLE_PRIVATE_AS_OF_CONDS) != NULL)
+	htable_scan_plan_unpack(planned, scan);
+	if (planned->time_conds != NIL || planned->as_of_conds != NIL)
 		return "A condition is on a timestamp.";
-	return boolVal(list_nth(scan->fdw_private, HTABLE_PRIVATE_POINTS)) ?
-		NULL : "The conditions do not list the row keys.";
+	if (!planned->lists_keys)
+		return "The conditions do not list the row keys.";
+	return NULL;
 }
 
 /* Returns NULL if a new value of one column is valid regardless of the rest of the row; otherwise the reason. */
@@ -149,9 +153,9 @@ expr_must_run_per_row(Node *node, void *context)
 
 /* Are all predicates on non-key columns equality tests of cells?  HBase tests those again when it writes. */
 static bool
-cell_quals_are_all_equalities(const ForeignScan *scan, const HtableMapping *mapping)
+cell_quals_are_all_equalities(const List *cell_conds, const HtableMapping *mapping)
 {
-	foreach_ptr(List, cond, (List *) list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS))
+	foreach_ptr(List, cond, cell_conds)
 	{
 		const HtableColumn *column;
 
@@ -193,19 +197,20 @@ replace_assignments_with_nulls(ForeignScan *scan)
 }
 
 /*
- * Returns why the UPDATE needs a scan.  Otherwise returns NULL, and sets *sign (see HTABLE_DIRECT_SIGN) and *expr, the
- * increment or value.
+ * Returns why the UPDATE needs a scan.  Otherwise returns NULL, and sets *sign as in HtablePlannedDirect, and *expr to
+ * the increment or value.
  */
 static const char *
 why_update_needs_scan(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping,
 					  int *sign, Expr **expr)
 {
 	ForeignScan *scan = (ForeignScan *) outerPlan(plan);
+	HtableScanPlan planned;
 	const char *obstacle;
 	const HtableColumn *column;
 	Expr	   *assigned;
 
-	if ((obstacle = why_scan_bars_direct_update(root, scan, rti)) != NULL ||
+	if ((obstacle = why_scan_bars_direct_update(root, scan, rti, &planned)) != NULL ||
 		(obstacle = why_table_bars_direct_update(mapping)) != NULL)
 		return obstacle;
 	if (list_length(root->update_colnos) != 1)
@@ -220,7 +225,7 @@ why_update_needs_scan(PlannerInfo *root, ModifyTable *plan, Index rti, const Hta
 		return "RETURNING shows other columns.";
 	*expr = htable_column_is_counter(column) ?
 		htable_increment_amount((Node *) assigned, rti, column->attnum, sign, NULL) : NULL;
-	if (*expr != NULL && list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS) != NULL)
+	if (*expr != NULL && planned.cell_conds != NIL)
 		return "An Increment cannot have conditions on cells.";
 	if (*expr != NULL)
 		return htable_enable_increment ? NULL : "\"htable_fdw.enable_increment\" is off.";
@@ -228,7 +233,7 @@ why_update_needs_scan(PlannerInfo *root, ModifyTable *plan, Index rti, const Hta
 	*sign = 0;
 	if (expr_must_run_per_row((Node *) assigned, NULL))
 		return "The new value must be computed for each row, and is not an addition to a counter.";
-	if (!cell_quals_are_all_equalities(scan, mapping))
+	if (!cell_quals_are_all_equalities(planned.cell_conds, mapping))
 		return "A condition on a cell is not a plain equality.";
 	if (!equality_fixes_row_key(mapping))
 		return "One value of the key may be several row keys.";
@@ -256,21 +261,20 @@ htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti, int subp
 	ForeignScan *scan = (ForeignScan *) outerPlan(plan);
 	HtableMapping *mapping;
 	Expr	   *expr;
-	int			sign;
+	HtablePlannedDirect direct = {.sets_tag = plan->canSetTag};
 
 	if (plan->operation != CMD_UPDATE)
 		return false;
 	mapping = htable_mapping_make(planner_rt_fetch(rti, root)->relid);
 	htable_modify_check(mapping, CMD_UPDATE);
-	if (why_update_needs_scan(root, plan, rti, mapping, &sign, &expr) != NULL)
+	if (why_update_needs_scan(root, plan, rti, mapping, &direct.sign, &expr) != NULL)
 		return false;
 	scan->operation = CMD_UPDATE;
 	scan->resultRelation = rti;
+	direct.attno = (AttrNumber) linitial_int(root->update_colnos);
+	direct.value_expr = list_length(scan->fdw_exprs);
 	scan->fdw_exprs = lappend(scan->fdw_exprs, copyObject(expr));
-	lfirst(list_nth_cell(scan->fdw_private, HTABLE_PRIVATE_TARGET)) = NULL;
-	lfirst(list_nth_cell(scan->fdw_private, HTABLE_PRIVATE_DIRECT)) =
-		list_make4(makeInteger(linitial_int(root->update_colnos)), makeInteger(sign),
-				   makeInteger(list_length(scan->fdw_exprs) - 1), makeBoolean(plan->canSetTag));
+	htable_scan_plan_set_direct(scan, &direct);
 	replace_assignments_with_nulls(scan);
 	return true;
 }
