@@ -61,7 +61,9 @@ parse_permissions_response(rc_admin *admin, bool *may, size_t n, rc_error *err)
 	for (size_t i = 0; good && i < n; i++)
 		may[i] = answer->has_user_permission[i];
 	htable__wire__has_user_permissions_response__free_unpacked(answer, &allocator);
-	return good ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer about permissions");
+	if (!good)
+		return rc_error_set(err, RC_PROTOCOL, "malformed answer about permissions");
+	return RC_OK;
 }
 
 static rc_status

@@ -247,7 +247,9 @@ parse_peer_list(rc_admin *admin, rc_peers *peers, rc_error *err)
 	if (peers->cluster.failed)
 		return rc_no_memory(err);
 	peers->list = htable__wire__list_replication_peers_response__unpack(&allocator, message.len, message.data);
-	return peers->list != NULL ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer about peers");
+	if (peers->list == NULL)
+		return rc_error_set(err, RC_PROTOCOL, "malformed answer about peers");
+	return RC_OK;
 }
 
 rc_status
@@ -361,9 +363,13 @@ is_expected_cluster_key(const rc_peers *peers, const rc_peer *peer, const char *
 static bool
 sink_accepts_setting_value(const peer_setting *s, const char *value)
 {
-	return s->kind == SETTING_TUNING || s->value == NULL ||
-		(s->ignores_case ? strcasecmp : strcmp) (value, s->value) == 0 ||
-		(s->alternative != NULL && strcmp(value, s->alternative) == 0);
+	if (s->kind == SETTING_TUNING || s->value == NULL)
+		return true;
+	if (s->alternative != NULL && strcmp(value, s->alternative) == 0)
+		return true;
+	if (s->ignores_case)
+		return strcasecmp(value, s->value) == 0;
+	return strcmp(value, s->value) == 0;
 }
 
 /*

@@ -61,6 +61,7 @@ rc_admin_watch_backlog(rc_admin *admin, rc_backlog_watch *const *watches, size_t
 	rc_admin_begin(admin, ADMIN_SERVERS);
 	if (admin->phase == ADMIN_SERVERS)
 		status = fetch_cluster_status(admin, watches, n, err);
-	return status == RC_OK && admin->phase == ADMIN_PROCEDURES ?
-		fetch_master_procedures(admin, watches, n, err) : status;
+	if (status == RC_OK && admin->phase == ADMIN_PROCEDURES)
+		status = fetch_master_procedures(admin, watches, n, err);
+	return status;
 }

@@ -22,10 +22,11 @@
 static rc_status
 read_response_field(rc_admin *admin, uint32_t field, uint64_t *number, rc_error *err)
 {
-	bool		good = rc_field_find_varint(admin->call->response.message, field, number);
+	rc_status	status = RC_OK;
 
-	return rc_admin_answered(admin, good ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer of the master"),
-							 ADMIN_CHANGING, err);
+	if (!rc_field_find_varint(admin->call->response.message, field, number))
+		status = rc_error_set(err, RC_PROTOCOL, "malformed answer of the master");
+	return rc_admin_answered(admin, status, ADMIN_CHANGING, err);
 }
 
 rc_status
@@ -101,6 +102,7 @@ rc_admin_find_snapshot(rc_admin *admin, const char *name, rc_error *err)
 	Htable__Wire__SnapshotRequest request = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
 	rc_question q = {.method = "IsSnapshotDone",.param = &request.base};
 	uint64_t	done = 0;
+	bool		is_unknown;
 	rc_status	status;
 
 	snapshot.name = (char *) name;
@@ -108,7 +110,8 @@ rc_admin_find_snapshot(rc_admin *admin, const char *name, rc_error *err)
 	rc_admin_begin(admin, ADMIN_STATE);
 	if ((status = rc_admin_ask(admin, &q, err)) == RC_OK)
 		status = read_response_field(admin, IS_SNAPSHOT_DONE_FIELD, &done, err);
-	if (status == RC_OK ? done == 0 : status == RC_SERVER_FINAL && strstr(err->java_class, "UnknownSnapshot") != NULL)
+	is_unknown = status == RC_SERVER_FINAL && strstr(err->java_class, "UnknownSnapshot") != NULL;
+	if (is_unknown || (status == RC_OK && done == 0))
 		status = rc_error_set(err, RC_SNAPSHOT_MISSING, "HBase has no such snapshot");
 	return rc_admin_unanswered(admin, status);
 }
@@ -126,8 +129,11 @@ rc_admin_clone_snapshot(rc_admin *admin, rc_bytes table, const char *name, rc_st
 	if (admin->phase == ADMIN_STATE)
 	{
 		*stage = admin->stage = RC_STAGE_UNTOUCHED;
-		if ((status = rc_admin_ask_state(admin, table, ADMIN_IDLE, err)) != RC_TABLE_MISSING)
-			return status == RC_OK ? rc_error_set(err, RC_TABLE_EXISTS, "the table exists") : status;
+		status = rc_admin_ask_state(admin, table, ADMIN_IDLE, err);
+		if (status == RC_OK)
+			return rc_error_set(err, RC_TABLE_EXISTS, "the table exists");
+		if (status != RC_TABLE_MISSING)
+			return status;
 		rc_admin_go_on(admin, ADMIN_CHANGE);
 	}
 	snapshot.name = (char *) name;
@@ -138,5 +144,7 @@ rc_admin_clone_snapshot(rc_admin *admin, rc_bytes table, const char *name, rc_st
 	status = rc_admin_run(admin, &q, err);
 	*stage = admin->stage;
 	rc_client_forget_table(admin->client, table);
-	return status == RC_TABLE_ENABLED ? rc_error_set(err, RC_TABLE_EXISTS, "the table exists") : status;
+	if (status == RC_TABLE_ENABLED)
+		return rc_error_set(err, RC_TABLE_EXISTS, "the table exists");
+	return status;
 }

@@ -104,8 +104,12 @@ extern void rc_buf_put_varint(rc_buf *buf, uint64_t v);
 static inline void
 rc_buf_put(rc_buf *buf, const void *data, size_t len)
 {
-	uint8_t    *to = !buf->failed && len < buf->cap - buf->len ? buf->data + buf->len : rc_buf_reserve(buf, len);
+	uint8_t    *to;
 
+	if (!buf->failed && len < buf->cap - buf->len)
+		to = buf->data + buf->len;
+	else
+		to = rc_buf_reserve(buf, len);
 	if (to == NULL || len == 0)
 		return;
 	memcpy(to, data, len);
@@ -328,7 +332,12 @@ rc_bytes_compare(rc_bytes a, rc_bytes b)
 	}
 	/* Most qualifiers differ in the first byte, and most family names are one byte long. */
 	if (len > 0)
-		cmp = a.data[0] != b.data[0] || len == 1 ? a.data[0] - b.data[0] : memcmp(a.data, b.data, len);
+	{
+		if (a.data[0] != b.data[0] || len == 1)
+			cmp = a.data[0] - b.data[0];
+		else
+			cmp = memcmp(a.data, b.data, len);
+	}
 	return cmp != 0 ? cmp : (a.len > b.len) - (a.len < b.len);
 }
 
@@ -387,7 +396,9 @@ rc_text_hex_digit(int c)
 	if (c >= '0' && c <= '9')
 		return c - '0';
 	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+	if (c >= 'a' && c <= 'f')
+		return c - 'a' + 10;
+	return -1;
 }
 
 /* Reads a decimal number of at most 18 digits, and nothing else. */

@@ -53,7 +53,10 @@ rc_capabilities_set(rc_capabilities *can, rc_capability capability, bool present
 	uint32_t	bit = UINT32_C(1) << capability;
 
 	can->known |= bit;
-	can->present = present ? can->present | bit : can->present & ~bit;
+	if (present)
+		can->present |= bit;
+	else
+		can->present &= ~bit;
 }
 
 /* Parses the leading "major.minor[.patch]" of a version string. */
