@@ -49,6 +49,39 @@ put_name(fingerprinter *f, const char *before, rc_bytes name, const char *after)
 	put_bytes(f, rc_bytes_cstr(after));
 }
 
+/* Puts the full name of a record, enum or fixed between two pieces of JSON. */
+static void
+put_full_name(fingerprinter *f, const char *before, const rc_avro_type *type, const char *after)
+{
+	put_name(f, before, type->space, type->space.len > 0 ? "." : "");
+	put_name(f, "", type->name, after);
+}
+
+/* Ends the canonical form of a type that is not primitive. */
+static void
+put_end_of_type(fingerprinter *f, const rc_avro_type *type)
+{
+	char		size[16];
+
+	switch (type->kind)
+	{
+		case RC_AVRO_FIXED:
+			snprintf(size, sizeof(size), "%" PRId32 "}", type->size);
+			put_bytes(f, rc_bytes_cstr(size));
+			break;
+		case RC_AVRO_ENUM:
+		case RC_AVRO_RECORD:
+			put_bytes(f, rc_bytes_cstr("]}"));
+			break;
+		case RC_AVRO_UNION:
+			put_bytes(f, rc_bytes_cstr("]"));
+			break;
+		default:
+			put_bytes(f, rc_bytes_cstr("}"));
+			break;
+	}
+}
+
 static void
 put_canonical_form(fingerprinter *f, const rc_avro_type *type)
 {
@@ -57,37 +90,44 @@ put_canonical_form(fingerprinter *f, const rc_avro_type *type)
 		[RC_AVRO_ARRAY] = "\",\"items\":", [RC_AVRO_MAP] = "\",\"values\":"
 	};
 	bool		is_named = type->kind >= RC_AVRO_FIXED && type->kind <= RC_AVRO_RECORD;
-	bool		is_reference = is_named && type->ordinal < f->defined;
-	char		size[16];
 
+	if (type->kind < RC_AVRO_FIXED)
+	{
+		put_name(f, "\"", rc_bytes_cstr(rc_avro_kind_names[type->kind]), "\"");
+		return;
+	}
+	/* A type that is already defined is referred to by its name alone. */
+	if (is_named && type->ordinal < f->defined)
+	{
+		put_full_name(f, "\"", type, "\"");
+		return;
+	}
 	if (is_named)
 	{
-		put_name(f, is_reference ? "\"" : "{\"name\":\"", type->space, type->space.len > 0 ? "." : "");
-		put_name(f, "", type->name, is_reference ? "\"" : "\",");
-		f->defined += !is_reference;
+		put_full_name(f, "{\"name\":\"", type, "\",");
+		put_name(f, "\"type\":\"", rc_bytes_cstr(rc_avro_kind_names[type->kind]), before_parts[type->kind]);
+		f->defined++;
 	}
-	if (is_reference)
-		return;
-	if (type->kind == RC_AVRO_UNION)
+	else if (type->kind == RC_AVRO_UNION)
 		put_bytes(f, rc_bytes_cstr("["));
 	else
-		put_name(f, type->kind < RC_AVRO_FIXED ? "\"" : is_named ? "\"type\":\"" : "{\"type\":\"",
-				 rc_bytes_cstr(rc_avro_kind_names[type->kind]),
-				 type->kind < RC_AVRO_FIXED ? "\"" : before_parts[type->kind]);
+		put_name(f, "{\"type\":\"", rc_bytes_cstr(rc_avro_kind_names[type->kind]), before_parts[type->kind]);
 	for (int32_t i = 0; i < type->count; i++)
 	{
-		put_bytes(f, rc_bytes_cstr(i > 0 ? "," : ""));
+		if (i > 0)
+			put_bytes(f, rc_bytes_cstr(","));
 		if (type->kind == RC_AVRO_ENUM)
 			put_name(f, "\"", type->names[i], "\"");
-		if (type->kind == RC_AVRO_RECORD)
+		else if (type->kind == RC_AVRO_RECORD)
+		{
 			put_name(f, "{\"name\":\"", type->names[i], "\",\"type\":");
-		if (type->kind != RC_AVRO_ENUM)
 			put_canonical_form(f, type->parts[i]);
-		put_bytes(f, rc_bytes_cstr(type->kind == RC_AVRO_RECORD ? "}" : ""));
+			put_bytes(f, rc_bytes_cstr("}"));
+		}
+		else
+			put_canonical_form(f, type->parts[i]);
 	}
-	snprintf(size, sizeof(size), "%" PRId32 "}", type->size);
-	put_bytes(f, rc_bytes_cstr(type->kind < RC_AVRO_FIXED ? "" : type->kind == RC_AVRO_FIXED ? size : is_named ? "]}" :
-							   type->kind == RC_AVRO_UNION ? "]" : "}"));
+	put_end_of_type(f, type);
 }
 
 /* Returns the CRC-64-AVRO of a schema's Parsing Canonical Form. */
@@ -140,7 +180,9 @@ rc_confluent_skip_header(const rc_avro_cell_format *format, rc_bytes *cell, uint
 	*cell = rc_bytes_after(*cell, CONFLUENT_HEADER_BYTES);
 	for (size_t i = 0; i < format->nids; i++)
 		is_listed |= format->ids[i] == *id;
-	return is_listed ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, UNLISTED_ID, *id);
+	if (!is_listed)
+		return rc_error_set(err, RC_FILE_DAMAGED, UNLISTED_ID, *id);
+	return RC_OK;
 }
 
 /* Removes Confluent's header from *cell, and sets *root to the schema of its ID. */
@@ -224,8 +266,12 @@ rc_avro_read_cell(const rc_avro_cell_format *format, rc_avro_file *container, rc
 	if (cursor.status == RC_OK && cursor.at == cursor.end)
 		return RC_OK;
 	status = cursor.status == RC_OK ? RC_FILE_DAMAGED : cursor.status;
-	fault = cursor.status == RC_OK ? "it has bytes left over after the schema's last value" :
-		cursor.fault == rc_avro_beyond_block ? "it is too short for the schema" : cursor.fault;
+	if (cursor.status == RC_OK)
+		fault = "it has bytes left over after the schema's last value";
+	else if (cursor.fault == rc_avro_beyond_block)
+		fault = "it is too short for the schema";
+	else
+		fault = cursor.fault;
 	if (format->framing == RC_AVRO_CONFLUENT)
 		return rc_error_set(err, status, "%s; its writer's schema has the ID %" PRIu32, fault, id);
 	return rc_error_set(err, status, "%s", fault);

@@ -80,7 +80,9 @@ decompress_deflate(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 
 	/* Python writers cut the block out of a zlib stream, and leave the first bytes of its checksum at the end. */
 	rc_store_u32(checksum, (uint32_t) adler32(adler32(0, NULL, 0), out->data, (uInt) out->len));
-	return memcmp(z.next_in, checksum, z.avail_in) == 0 ? RC_OK : wrong_checksum_error(err);
+	if (memcmp(z.next_in, checksum, z.avail_in) != 0)
+		return wrong_checksum_error(err);
+	return RC_OK;
 }
 
 static rc_status
@@ -100,7 +102,9 @@ decompress_snappy(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 	if (snappy_uncompress(data, len, (char *) out->data, &plain) != SNAPPY_OK)
 		return malformed_block_error("snappy", err);
 	out->len = plain;
-	return crc32(0, out->data, (uInt) plain) == rc_load_u32(in.data + len) ? RC_OK : wrong_checksum_error(err);
+	if (crc32(0, out->data, (uInt) plain) != rc_load_u32(in.data + len))
+		return wrong_checksum_error(err);
+	return RC_OK;
 }
 
 /*
@@ -152,7 +156,9 @@ decompress_block_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *
 	rc_buf_put(out, plain.data, plain.len);
 	if (plain.len > 0 || in->len > 0)
 		return RC_INTERRUPTED;
-	return rc_decompressor_at_stream_end(codec->decompressor) ? RC_OK : malformed_block_error(name, err);
+	if (!rc_decompressor_at_stream_end(codec->decompressor))
+		return malformed_block_error(name, err);
+	return RC_OK;
 }
 
 rc_status
@@ -164,8 +170,10 @@ rc_avro_codec_decompress(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_
 		return RC_OK;
 	if (codec->decompressor == NULL)
 		rc_buf_reset(out);
-	status = codec->at_once != NULL ? codec->at_once(*data, limit, out, err) :
-		decompress_block_step(codec, data, limit, out, err);
+	if (codec->at_once != NULL)
+		status = codec->at_once(*data, limit, out, err);
+	else
+		status = decompress_block_step(codec, data, limit, out, err);
 	if (status == RC_INTERRUPTED)
 		return status;
 	rc_decompressor_close(codec->decompressor);

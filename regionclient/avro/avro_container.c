@@ -84,7 +84,7 @@ rc_avro_file_open(const rc_host *host, size_t limit)
 
 	if (file == NULL)
 		return NULL;
-	*file = (rc_avro_file) {.host = host,.limit = limit < MAX_BLOCK_LIMIT_BYTES ? limit : MAX_BLOCK_LIMIT_BYTES};
+	*file = (rc_avro_file) {.host = host,.limit = rc_min(limit, MAX_BLOCK_LIMIT_BYTES)};
 	rc_buf_init(&file->partial_run, host);
 	rc_buf_init(&file->plain, host);
 	return file;
@@ -165,7 +165,7 @@ read_byte_string(rc_avro_file *file, rc_bytes *input, size_t size, rc_bytes *run
 {
 	size_t		missing = size - file->partial_run.len;
 
-	*run = consume_input_bytes(input, missing < input->len ? missing : input->len);
+	*run = consume_input_bytes(input, rc_min(missing, input->len));
 	if (run->len == size)
 		return RC_OK;
 	rc_buf_put(&file->partial_run, run->data, run->len);
@@ -203,7 +203,12 @@ read_metadata_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	file->entries_left = count < 0 ? 0 - (uint64_t) count : (uint64_t) count;
-	file->state = count == 0 ? AT_SYNC : count < 0 ? AT_ENTRIES_SIZE : AT_KEY_SIZE;
+	if (count == 0)
+		file->state = AT_SYNC;
+	else if (count < 0)
+		file->state = AT_ENTRIES_SIZE;
+	else
+		file->state = AT_KEY_SIZE;
 	return RC_OK;
 }
 
@@ -222,12 +227,14 @@ static void
 set_calendar_from_metadata(rc_avro_file *file, rc_bytes value)
 {
 	static const char *const utc[] = {"UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z", "+00:00", NULL};
+	bool		is_spark_2 = file->entry == SPARK_VERSION_ENTRY && value.len >= 2 && memcmp(value.data, "2.", 2) == 0;
+	bool		is_hybrid_hive = file->entry == HIVE_PROLEPTIC_ENTRY && rc_bytes_equal(value, rc_bytes_cstr("false"));
 
-	if (file->entry == SPARK_LEGACY_ENTRY ||
-		(file->entry == SPARK_VERSION_ENTRY && value.len >= 2 && memcmp(value.data, "2.", 2) == 0) ||
-		(file->entry == HIVE_PROLEPTIC_ENTRY && rc_bytes_equal(value, rc_bytes_cstr("false"))))
+	if (file->entry == SPARK_LEGACY_ENTRY || is_spark_2 || is_hybrid_hive)
 		file->is_hybrid = true;
-	for (int i = 0; utc[i] != NULL && (file->entry == SPARK_ZONE_ENTRY || file->entry == HIVE_ZONE_ENTRY); i++)
+	if (file->entry != SPARK_ZONE_ENTRY && file->entry != HIVE_ZONE_ENTRY)
+		return;
+	for (int i = 0; utc[i] != NULL; i++)
 		file->is_utc |= rc_bytes_equal(value, rc_bytes_cstr(utc[i]));
 }
 
@@ -249,8 +256,8 @@ static rc_status
 read_header_byte_string(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	rc_bytes	run;
-	rc_status	status = read_byte_string(file, input, file->state == AT_SYNC ? SYNC_MARKER_SIZE : file->run_size,
-										  &run, err);
+	size_t		size = file->state == AT_SYNC ? SYNC_MARKER_SIZE : file->run_size;
+	rc_status	status = read_byte_string(file, input, size, &run, err);
 
 	if (status != RC_OK)
 		return status;

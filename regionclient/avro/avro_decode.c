@@ -206,11 +206,23 @@ skip_nested_values(rc_avro_cursor *cursor, const rc_avro_type *type, int depth)
 	if (depth > RC_AVRO_MAX_DEPTH)
 		set_cursor_error(cursor, RC_TOO_LARGE,
 						 "a value is nested more than " NUMBER_TEXT(RC_AVRO_MAX_DEPTH) " levels deep");
-	while (cursor->status == RC_OK &&
-		   (is_record ? field < type->count :
-			rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &part.bytes : NULL)))
+	while (cursor->status == RC_OK)
 	{
-		rc_avro_begin_value(cursor, type->parts[is_record ? field++ : 0], &part);
+		const rc_avro_type *part_type;
+
+		if (is_record)
+		{
+			if (field >= type->count)
+				break;
+			part_type = type->parts[field++];
+		}
+		else
+		{
+			if (!rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &part.bytes : NULL))
+				break;
+			part_type = type->parts[0];
+		}
+		rc_avro_begin_value(cursor, part_type, &part);
 		if (part.type->kind >= RC_AVRO_RECORD)
 			skip_nested_values(cursor, part.type, depth + 1);
 	}
@@ -252,7 +264,10 @@ rc_avro_decimal_to_text(const rc_host *host, const rc_avro_value *value, char **
 	rc_buf_init(&both, host);
 	rc_buf_put_u32(&both, (uint32_t) scale);
 	rc_buf_put(&both, unscaled.data, unscaled.len);
-	status = both.failed ? RC_NO_MEMORY : rc_binary_decimal_to_text(host, rc_buf_bytes(&both), text);
+	if (both.failed)
+		status = RC_NO_MEMORY;
+	else
+		status = rc_binary_decimal_to_text(host, rc_buf_bytes(&both), text);
 	rc_buf_free(&both);
 	return status;
 }

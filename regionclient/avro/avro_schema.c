@@ -143,7 +143,9 @@ required_member(schema_parser *p, const rc_json_node *object, const char *name, 
 {
 	const rc_json_node *node = rc_json_find_member(object, name);
 
-	return node != NULL && node->kind == kind ? node : fail_invalid_attribute(p, name);
+	if (node == NULL || node->kind != kind)
+		return fail_invalid_attribute(p, name);
+	return node;
 }
 
 /* Returns the value of a node that is a non-negative int, or else -1. */
@@ -236,8 +238,9 @@ resolve_type_name(schema_parser *p, rc_bytes name, rc_bytes space)
 	/* Java refers to a type without a namespace by its simple name, also from inside a namespace. */
 	if (found == NULL)
 		found = *find_named_type_slot(p, resolve_name(rc_bytes_of(NULL, 0), name));
-	return found != NULL ? found->type :
-		fail_invalid_schema(p, "type \"%s\" is not defined; inline its definition where it is first used", name);
+	if (found == NULL)
+		return fail_invalid_schema(p, "type \"%s\" is not defined; inline its definition where it is first used", name);
+	return found->type;
 }
 
 /* ---- logical types ---- */
@@ -266,9 +269,11 @@ parse_logical_type(const rc_json_node *object, rc_avro_type *type)
 
 	for (size_t i = 0; i < LENGTH_OF(logical_types); i++)
 	{
-		if (logical_types[i].kind != type->kind || !json_string_equals(name, logical_types[i].name) ||
-			(logical_types[i].size != 0 && logical_types[i].size != type->size) ||
-			(logical_types[i].logical == RC_AVRO_DECIMAL && !parse_precision_and_scale(object, type)))
+		bool		fits_size = logical_types[i].size == 0 || logical_types[i].size == type->size;
+
+		if (logical_types[i].kind != type->kind || !fits_size || !json_string_equals(name, logical_types[i].name))
+			continue;
+		if (logical_types[i].logical == RC_AVRO_DECIMAL && !parse_precision_and_scale(object, type))
 			continue;
 		type->logical = logical_types[i].logical;
 		type->per_second = logical_types[i].per_second;
@@ -328,7 +333,9 @@ parse_type_in_attribute(schema_parser *p, const rc_json_node *object, const char
 {
 	const rc_json_node *node = rc_json_find_member(object, name);
 
-	return node != NULL ? parse_type(p, node, space) : fail_invalid_attribute(p, name);
+	if (node == NULL)
+		return fail_invalid_attribute(p, name);
+	return parse_type(p, node, space);
 }
 
 static bool
@@ -337,8 +344,9 @@ has_alias_or_default(const rc_json_node *field)
 	const rc_json_node *aliases = rc_json_find_member(field, "aliases");
 	const rc_json_node *value = rc_json_find_member(field, "default");
 
-	return (aliases != NULL && aliases->count > 0) ||
-		(value != NULL && !(value->kind == RC_JSON_WORD && rc_bytes_equal(value->text, rc_bytes_cstr("null"))));
+	if (aliases != NULL && aliases->count > 0)
+		return true;
+	return value != NULL && !(value->kind == RC_JSON_WORD && rc_bytes_equal(value->text, rc_bytes_cstr("null")));
 }
 
 static bool
@@ -399,13 +407,15 @@ parse_type_attributes(schema_parser *p, const rc_json_node *object, rc_avro_type
 			return define_named_type(p, object, type, &space) && parse_enum_symbols(p, object, type);
 		case RC_AVRO_FIXED:
 			type->size = nonnegative_int_of_node(rc_json_find_member(object, "size"));
-			return type->size >= 0 ? define_named_type(p, object, type, &space) :
-				fail_invalid_attribute(p, "size") != NULL;
+			if (type->size < 0)
+				return fail_invalid_attribute(p, "size") != NULL;
+			return define_named_type(p, object, type, &space);
 		case RC_AVRO_ARRAY:
 		case RC_AVRO_MAP:
-			return allocate_child_types(p, type, 1) &&
-				(type->parts[0] = parse_type_in_attribute(p, object, type->kind == RC_AVRO_MAP ? "values" : "items",
-														  space)) != NULL;
+			if (!allocate_child_types(p, type, 1))
+				return false;
+			type->parts[0] = parse_type_in_attribute(p, object, type->kind == RC_AVRO_MAP ? "values" : "items", space);
+			return type->parts[0] != NULL;
 		default:
 			return true;
 	}
@@ -482,8 +492,9 @@ is_object_of_schemas(const rc_json_node *node)
 {
 	uint64_t	id;
 
-	return node->kind == RC_JSON_OBJECT && node->count > 0 && rc_json_find_member(node, "type") == NULL &&
-		(rc_text_number(node[1].text, &id) || node[2].kind == RC_JSON_OBJECT);
+	if (node->kind != RC_JSON_OBJECT || node->count <= 0 || rc_json_find_member(node, "type") != NULL)
+		return false;
+	return rc_text_number(node[1].text, &id) || node[2].kind == RC_JSON_OBJECT;
 }
 
 static void

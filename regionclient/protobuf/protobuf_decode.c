@@ -97,7 +97,9 @@ find_member(const message_decoder *d, const rc_protobuf_type *type, int32_t numb
 		else
 			high = middle;
 	}
-	return low < type->first + type->count && d->members[low].number == number ? &d->members[low] : NULL;
+	if (low < type->first + type->count && d->members[low].number == number)
+		return &d->members[low];
+	return NULL;
 }
 
 /* ---- the wire format ---- */
@@ -136,7 +138,9 @@ read_number(rc_reader *r, uint32_t wire_type)
 {
 	if (wire_type == RC_FIELD_VARINT)
 		return rc_field_varint(r);
-	return wire_type == RC_FIELD_FIXED64 ? __builtin_bswap64(rc_reader_u64(r)) : __builtin_bswap32(rc_reader_u32(r));
+	if (wire_type == RC_FIELD_FIXED64)
+		return __builtin_bswap64(rc_reader_u64(r));
+	return __builtin_bswap32(rc_reader_u32(r));
 }
 
 static void
@@ -276,9 +280,10 @@ emit_value(message_decoder *d, const rc_protobuf_member *field, occurrence_range
 		emit_timestamp(d, field->name, parts);
 	else if (is_number(wire_type_of(field->kind)))
 		emit_number(d, field, parts.count > 0 ? read_number(&r, wire_type_of(field->kind)) : 0, is_key);
+	else if (field->kind == RC_TYPE_STRING)
+		emit(d, (rc_protobuf_token) {RC_PROTOBUF_STRING, is_key, .bytes = last});
 	else
-		emit(d, (rc_protobuf_token) {field->kind == RC_TYPE_STRING ? RC_PROTOBUF_STRING : RC_PROTOBUF_BYTES, is_key,
-									 .bytes = last});
+		emit(d, (rc_protobuf_token) {RC_PROTOBUF_BYTES, is_key, .bytes = last});
 }
 
 static void
@@ -385,10 +390,11 @@ emit_message(message_decoder *d, const rc_protobuf_type *type, occurrence_range 
 	for (size_t i = 0; i < type->count && !is_skipped && take_steps(d, 1); i++)
 	{
 		const rc_protobuf_member *field = &d->members[type->first + i];
-		occurrence	chosen = field->oneof >= 0 ? *occurrence_at(d, base + (size_t) field->oneof) :
-			(occurrence) {.field = field};
+		occurrence	chosen = {.field = field};
 		occurrence_range own = {next, 0};
 
+		if (field->oneof >= 0)
+			chosen = *occurrence_at(d, base + (size_t) field->oneof);
 		/* Of a oneof, only the occurrences since its last member began count. */
 		for (; next < end && occurrence_at(d, next)->field == field; next++)
 			own.count += chosen.field == field &&

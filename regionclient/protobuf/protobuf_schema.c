@@ -77,7 +77,9 @@ next_descriptor(schema_parser *p, rc_reader *r, uint32_t number, rc_bytes *descr
 static uint64_t
 hash_name_in_scope(uint64_t scope, rc_bytes name)
 {
-	return name.len > 0 ? rc_bytes_hash(rc_bytes_hash(scope, rc_bytes_cstr(".")), name) : scope;
+	if (name.len == 0)
+		return scope;
+	return rc_bytes_hash(rc_bytes_hash(scope, rc_bytes_cstr(".")), name);
 }
 
 static uint64_t
@@ -191,14 +193,16 @@ read_field(schema_parser *p, const rc_protobuf_type *message, rc_bytes descripto
 	rc_bytes	type_name = find_field(p, descriptor, FIELD_TYPE_NAME, RC_FIELD_BYTES).bytes;
 	rc_field	oneof = find_field(p, descriptor, FIELD_ONEOF, RC_FIELD_VARINT);
 	bool		is_message = kind == RC_TYPE_MESSAGE || kind == RC_TYPE_GROUP;
+	bool		has_valid_number = number >= 1 && number <= INT32_MAX;
+	bool		has_valid_kind = kind >= RC_TYPE_DOUBLE && kind < RC_TYPE_TIMESTAMP;
+	bool		has_valid_oneof = oneof.number == 0 || oneof.value < message->oneofs;
 	rc_protobuf_member field = {
 		name_of(p, descriptor), (int32_t) number, oneof.number != 0 ? (int32_t) oneof.value : -1,
 		(rc_protobuf_kind) kind, label == LABEL_REPEATED, label == LABEL_REQUIRED,
 		!message->is_proto3 || is_message || oneof.number != 0, NULL
 	};
 
-	if (number < 1 || number > INT32_MAX || kind < RC_TYPE_DOUBLE || kind >= RC_TYPE_TIMESTAMP ||
-		(oneof.number != 0 && oneof.value >= message->oneofs))
+	if (!has_valid_number || !has_valid_kind || !has_valid_oneof)
 		fail_with_name(p, "field \"%s\" has an invalid number, type or oneof", field.name);
 	if (kind == RC_TYPE_MESSAGE && rc_bytes_is(type_name, ".google.protobuf.Timestamp"))
 		field.kind = RC_TYPE_TIMESTAMP;
@@ -206,6 +210,14 @@ read_field(schema_parser *p, const rc_protobuf_type *message, rc_bytes descripto
 		field.type = use_type(p, type_name, !is_message,
 							  "type \"%s\" is not defined; protoc adds imported files with --include_imports");
 	return field;
+}
+
+static rc_protobuf_member
+read_enum_value(schema_parser *p, rc_bytes descriptor)
+{
+	return (rc_protobuf_member) {
+		name_of(p, descriptor), .number = (int32_t) find_field(p, descriptor, VALUE_NUMBER, RC_FIELD_VARINT).value
+	};
 }
 
 /* Of an enum's values with one number the first counts, so the order of the descriptors is kept. */
@@ -222,10 +234,16 @@ compare_members_by_number(const void *a, const void *b)
 }
 
 static bool
+may_be_map_key(const rc_protobuf_member *field)
+{
+	return field->type == NULL && field->kind > RC_TYPE_FLOAT && field->kind != RC_TYPE_BYTES &&
+		field->kind != RC_TYPE_TIMESTAMP;
+}
+
+static bool
 is_key_and_value(const rc_protobuf_member *fields, size_t count)
 {
-	return count == 2 && !fields[0].is_repeated && !fields[1].is_repeated && fields[0].type == NULL &&
-		fields[0].kind > RC_TYPE_FLOAT && fields[0].kind != RC_TYPE_BYTES && fields[0].kind != RC_TYPE_TIMESTAMP;
+	return count == 2 && !fields[0].is_repeated && !fields[1].is_repeated && may_be_map_key(&fields[0]);
 }
 
 static void
@@ -244,9 +262,7 @@ read_members(schema_parser *p, rc_protobuf_type *type)
 	rc_reader_init(&r, type->descriptor);
 	for (; next_descriptor(p, &r, type->is_enum ? ENUM_VALUE : MESSAGE_FIELD, &descriptor); type->count++)
 	{
-		rc_protobuf_member member = !type->is_enum ? read_field(p, type, descriptor) : (rc_protobuf_member) {
-			name_of(p, descriptor), .number = (int32_t) find_field(p, descriptor, VALUE_NUMBER, RC_FIELD_VARINT).value
-		};
+		rc_protobuf_member member = type->is_enum ? read_enum_value(p, descriptor) : read_field(p, type, descriptor);
 
 		rc_buf_put(members, &member, sizeof(member));
 	}
@@ -273,8 +289,11 @@ rc_protobuf_schema_parse(const rc_host *host, rc_bytes descriptors, rc_bytes mes
 	rc_buf_init(&p.schema->members, host);
 	rc_buf_init(&p.used, host);
 	list_types_of_files(&p, descriptors);
-	p.schema->root = message_name.data == NULL ? NULL :
-		use_type(&p, message_name, false, "it has no message \"%s\", whose name must begin with its package");
+	if (message_name.data == NULL)
+		p.schema->root = NULL;
+	else
+		p.schema->root = use_type(&p, message_name, false,
+								  "it has no message \"%s\", whose name must begin with its package");
 	if (p.used.failed)
 		p.status = rc_no_memory(err);
 	for (size_t i = 0; p.status == RC_OK && i < RC_COUNT(p.used, rc_protobuf_type *); i++)
@@ -316,8 +335,9 @@ check_path_leads_to_root(const rc_protobuf_schema *schema, uint64_t path, rc_err
 			return rc_error_set_with_name(err, RC_FILE_DAMAGED, "its message indexes name the type \"%s\"",
 										  name_of(&(schema_parser) {0}, type->descriptor));
 	}
-	return path == schema->root->normalized_path_hash ? RC_OK :
-		rc_error_set(err, RC_FILE_DAMAGED, "its message indexes name a type that the schema lacks");
+	if (path != schema->root->normalized_path_hash)
+		return rc_error_set(err, RC_FILE_DAMAGED, "its message indexes name a type that the schema lacks");
+	return RC_OK;
 }
 
 /* The count and the indexes are zigzag varints.  A count of 0 stands for the file's first message. */
