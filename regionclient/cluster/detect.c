@@ -66,8 +66,10 @@ rc_detect_send_probe(rc_link *link, rc_capability wanted, const rc_region *regio
 	rc_buf_init(&message, &client->host);
 	rc_detection_put_probe(&message, probe, region->name, cell, nonce_group);
 	request.packed = rc_bytes_of(message.data, message.len);
-	status = message.failed ? rc_no_memory(err) :
-		rc_link_send(link, &request, expires, call, err);
+	if (message.failed)
+		status = rc_no_memory(err);
+	else
+		status = rc_link_send(link, &request, expires, call, err);
 	rc_buf_free(&message);
 	if (status == RC_OK && !(*call)->done)
 	{
@@ -171,7 +173,9 @@ known_server_capabilities(const rc_capability_query *query, const rc_server *ser
 	if (link != NULL &&
 		(rc_capabilities_know(rc_link_capabilities(link), query->capability) || server->probed_at <= query->began))
 		return *rc_link_capabilities(link);
-	return server->probed_at > query->began ? server->probed : (rc_capabilities) {0};
+	if (server->probed_at > query->began)
+		return server->probed;
+	return (rc_capabilities) {0};
 }
 
 /* Answers the query for the current key and the following keys in its region, or probes the region's server. */
@@ -244,8 +248,10 @@ collect_finished_probes(rc_capability_query *query, rc_error *err)
 static rc_status
 check_capability_for_remaining_keys(rc_capability_query *query, rc_error *err)
 {
-	rc_status	status = query->next_key == query->nanswered ? collect_finished_probes(query, err) : RC_OK;
+	rc_status	status = RC_OK;
 
+	if (query->next_key == query->nanswered)
+		status = collect_finished_probes(query, err);
 	while (query->next_key < query->n && status == RC_OK)
 	{
 		rc_region  *region;

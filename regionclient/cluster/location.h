@@ -26,7 +26,9 @@ rc_region_name_start(rc_bytes name, size_t table_len)
 
 	while (to > from && name.data[to - 1] != ',')
 		to--;
-	return to > from ? rc_bytes_of(name.data + from, to - 1 - from) : rc_bytes_of(NULL, 0);
+	if (to <= from)
+		return rc_bytes_of(NULL, 0);
+	return rc_bytes_of(name.data + from, to - 1 - from);
 }
 
 /* Returns whether a region name belongs to the table. */
@@ -45,7 +47,9 @@ rc_region_end_reaches(rc_bytes end, rc_bytes key, bool before)
 {
 	if (end.len == 0)
 		return true;
-	return before ? key.len > 0 && rc_bytes_compare(key, end) <= 0 : rc_bytes_compare(key, end) < 0;
+	if (before)
+		return key.len > 0 && rc_bytes_compare(key, end) <= 0;
+	return rc_bytes_compare(key, end) < 0;
 }
 
 /*

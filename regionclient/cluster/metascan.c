@@ -50,7 +50,7 @@ put_meta_row_key(rc_buf *out, rc_bytes table, rc_bytes key, const char *id)
 
 	rc_buf_put(out, table.data, table.len);
 	rc_buf_put_u8(out, ',');
-	rc_buf_put(out, key.data, key.len < max_key_len ? key.len : max_key_len);
+	rc_buf_put(out, key.data, rc_min(key.len, max_key_len));
 	rc_buf_put_u8(out, ',');
 	rc_buf_put(out, id, strlen(id));
 }
@@ -68,7 +68,10 @@ put_meta_scan_bound(rc_buf *out, rc_bytes table, rc_meta_bound bound, bool is_st
 	{
 		/* Both suffixes sort before any character with which another table's name could continue. */
 		rc_buf_put(out, table.data, table.len);
-		rc_buf_put(out, is_start ? "" : " ,,", is_start ? 1 : 3);
+		if (is_start)
+			rc_buf_put_u8(out, '\0');
+		else
+			rc_buf_put(out, " ,,", 3);
 	}
 }
 
@@ -117,7 +120,7 @@ send_meta_scan_to_replica(rc_metascan *scan, const rc_server_name *server, int r
 	message.include_stop_row = scan->reversed;
 	message.has_reversed = message.reversed = scan->reversed;
 	message.has_max_result_size = true;
-	message.max_result_size = max_bytes < MAX_RESPONSE_BYTES ? max_bytes : MAX_RESPONSE_BYTES;
+	message.max_result_size = rc_min(max_bytes, MAX_RESPONSE_BYTES);
 	message.has_consistency = replica_id > 0;
 	message.consistency = HTABLE__WIRE__SCAN__CONSISTENCY__TIMELINE;
 	message.has_read_type = true;

@@ -119,8 +119,12 @@ set_next_prefetch_row_limit(const rc_prefetch *prefetch)
 	rc_read_ahead *ahead = rc_regions_read_ahead(prefetch->client->regions, rc_buf_bytes(&prefetch->table));
 	uint32_t	more = prefetch->rows * PREFETCH_ROW_LIMIT_MULTIPLIER;
 
-	if (ahead != NULL)
-		ahead->rows = prefetch->outcome != RC_PREFETCH_PARTIAL ? 0 : more < RC_PREFETCH_ROWS ? more : RC_PREFETCH_ROWS;
+	if (ahead == NULL)
+		return;
+	if (prefetch->outcome == RC_PREFETCH_PARTIAL)
+		ahead->rows = (uint32_t) rc_min(more, RC_PREFETCH_ROWS);
+	else
+		ahead->rows = 0;
 }
 
 rc_prefetch_outcome

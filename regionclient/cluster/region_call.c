@@ -41,7 +41,9 @@ rc_region_send(const rc_region *region, const char *service, rc_request *request
 	rc_status	status = rc_link_get(retry->client, server->host, server->port, service, &link, err);
 
 	request->region = region->name;
-	return status == RC_OK ? rc_link_send_retried(link, request, retry, call, err) : status;
+	if (status != RC_OK)
+		return status;
+	return rc_link_send_retried(link, request, retry, call, err);
 }
 
 bool

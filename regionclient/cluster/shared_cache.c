@@ -203,7 +203,9 @@ is_page_of_table(const locked_table_cache *v, size_t i)
 static bool
 region_starts_at_or_before_key(const region_record *r, rc_bytes key, bool before)
 {
-	return before ? key.len == 0 || rc_bytes_compare(r->start, key) < 0 : rc_bytes_compare(r->start, key) <= 0;
+	if (before)
+		return key.len == 0 || rc_bytes_compare(r->start, key) < 0;
+	return rc_bytes_compare(r->start, key) <= 0;
 }
 
 /*
@@ -331,7 +333,10 @@ make_record_space(locked_table_cache *v, record_pos at, size_t size)
 	}
 	if (at.offset > v->table.len && !page_has_space(v, at.page, size))
 		at = (record_pos) {at.page + 1, v->table.len};
-	p = page_has_space(v, at.page, size) ? page_at_directory_index(v, at.page) : add_page_at_index(v, at.page);
+	if (page_has_space(v, at.page, size))
+		p = page_at_directory_index(v, at.page);
+	else
+		p = add_page_at_index(v, at.page);
 	mark_page_recently_used(v, at.page);
 	RC_ASSERT(at.offset <= p->len && p->len + size <= sizeof(p->data));
 	memmove(p->data + at.offset + size, p->data + at.offset, p->len - at.offset);

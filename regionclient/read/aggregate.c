@@ -101,13 +101,19 @@ init_aggregate_readspec(rc_readspec *spec, rc_client *client, const rc_read *rea
 	return status;
 }
 
+static size_t
+count_range_slots(const rc_client *client, const rc_read *read)
+{
+	if (client->region_servers <= MIN_RANGES_IN_FLIGHT || read->nranges <= MIN_RANGES_IN_FLIGHT)
+		return MIN_RANGES_IN_FLIGHT;
+	return rc_min(client->region_servers, MAX_RANGES_IN_FLIGHT);
+}
+
 rc_status
 rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind,
 				  void (*take) (void *ctx, int64_t value), void *ctx, rc_aggregate **aggregate, rc_error *err)
 {
-	size_t		servers = client->region_servers < MAX_RANGES_IN_FLIGHT ? client->region_servers : MAX_RANGES_IN_FLIGHT;
-	size_t		nslots = servers > MIN_RANGES_IN_FLIGHT && read->nranges > MIN_RANGES_IN_FLIGHT ?
-		servers : MIN_RANGES_IN_FLIGHT;
+	size_t		nslots = count_range_slots(client, read);
 	rc_aggregate *a = rc_child_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(range_in_progress),
 									 aggregate_release);
 	rc_status	status;
@@ -144,7 +150,9 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 static rc_bytes
 next_key_to_aggregate(const range_in_progress *s)
 {
-	return s->past_first_region ? rc_bytes_of(s->resume_key.data, s->resume_key.len) : s->range.start;
+	if (s->past_first_region)
+		return rc_bytes_of(s->resume_key.data, s->resume_key.len);
+	return s->range.start;
 }
 
 static void
@@ -262,7 +270,9 @@ step_range_aggregation(rc_aggregate *a, range_in_progress *s, rc_error *err)
 	static const rc_region_call_ops ops = {.send = send_aggregate_request,.note_failure = record_aggregate_failure};
 	rc_status	status = rc_region_call_step(&s->rpc, &ops, a->spec.table, next_key_to_aggregate(s), err);
 
-	return status == RC_OK ? deliver_partial_aggregate(a, s, err) : status;
+	if (status != RC_OK)
+		return status;
+	return deliver_partial_aggregate(a, s, err);
 }
 
 static void

@@ -193,7 +193,9 @@ step_read_point_request(rc_readpoints *points, read_point_request_slot *lane, rc
 	status = rc_region_call_step(&lane->rpc, &ops, changes->table, lane->key, err);
 	if (status == RC_OPERATION_TIMEOUT)
 		return mark_region_unresponsive(points, lane);
-	return status == RC_OK ? set_verdicts_from_read_point(points, lane, err) : status;
+	if (status != RC_OK)
+		return status;
+	return set_verdicts_from_read_point(points, lane, err);
 }
 
 /* Assigns the next region's changes to the request slot `lane` if it is free. Returns false if the slot has no work. */

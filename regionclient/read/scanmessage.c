@@ -31,8 +31,9 @@ read_type(const rc_scanplace *place, const rc_region *region, const rc_place *at
 		return HTABLE__WIRE__SCAN__READ_TYPE__DEFAULT;
 	if (is_short || place->spec->jumps)
 		return HTABLE__WIRE__SCAN__READ_TYPE__PREAD;
-	return place->spec->reversed || (whole && region->is_long) ? HTABLE__WIRE__SCAN__READ_TYPE__STREAM :
-		HTABLE__WIRE__SCAN__READ_TYPE__DEFAULT;
+	if (place->spec->reversed || (whole && region->is_long))
+		return HTABLE__WIRE__SCAN__READ_TYPE__STREAM;
+	return HTABLE__WIRE__SCAN__READ_TYPE__DEFAULT;
 }
 
 /* Sets the read's attributes, and the session's label as the operation ID (OperationWithAttributes.ID_ATRIBUTE). */

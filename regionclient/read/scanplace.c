@@ -54,10 +54,10 @@ rc_scanplace_resume(const rc_scanplace *place, const rc_bytes *last)
 {
 	rc_place	at = {place->unbounded, rc_bytes_of(place->key.data, place->key.len), place->inclusive};
 	rc_bytes	seen = rc_buf_bytes(&place->seen);
+	bool		may_skip_to_seen = seen.len > 0 && place->spec->ncolumns == 1 && !place->spec->reversed;
 
 	/* what a reverse scanner has passed without returning a row is not verified yet (reversecheck.c) */
-	if (seen.len > 0 && place->spec->ncolumns == 1 && !place->spec->reversed &&
-		(at.unbounded || compare_in_scan_order(place, seen, at.key) > 0))
+	if (may_skip_to_seen && (at.unbounded || compare_in_scan_order(place, seen, at.key) > 0))
 		at = (rc_place) {false, seen, true};
 	/* hbase:meta does not sort bytewise, but it has only one region, so the last row is always furthest */
 	if (last != NULL && (at.unbounded || place->spec->meta || compare_in_scan_order(place, *last, at.key) >= 0))
@@ -71,13 +71,13 @@ rc_scanplace_is_end(const rc_scanplace *place, const rc_place *at)
 	const rc_range *range = place->range;
 	bool		reversed = place->spec->reversed;
 	rc_bytes	end = reversed ? range->start : range->stop;
+	bool		end_inclusive = reversed ? range->start_inclusive : range->stop_inclusive;
 	int			cmp;
 
 	if (at->unbounded || end.len == 0 || place->spec->meta)
 		return false;
 	cmp = compare_in_scan_order(place, at->key, end);
-	return cmp > 0 ||
-		(cmp == 0 && !(at->inclusive && (reversed ? range->start_inclusive : range->stop_inclusive)));
+	return cmp > 0 || (cmp == 0 && !(at->inclusive && end_inclusive));
 }
 
 bool
