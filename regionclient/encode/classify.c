@@ -46,6 +46,13 @@ is_letter(uint8_t c)
 	return is_upper(c & ~0x20);
 }
 
+/* Tests whether the letter at `at`, which must not be the first byte, begins a new word of a camelCase name. */
+static bool
+begins_camel_case_word(rc_bytes name, size_t at)
+{
+	return is_upper(name.data[at]) && !is_upper(name.data[at - 1]);
+}
+
 /* Classifies a snake_case or camelCase column name by its last known word, except that "phone_number" is a code. */
 static rc_column_name_hint
 guess_kind_from_column_name(rc_bytes name, bool *is_version)
@@ -57,9 +64,12 @@ guess_kind_from_column_name(rc_bytes name, bool *is_version)
 		char		word[MAX_NAME_WORD_LENGTH + 3] = " ";
 		size_t		len = 1;
 
-		while (at < name.len && len <= MAX_NAME_WORD_LENGTH && is_letter(name.data[at]) &&
-			   (len == 1 || !is_upper(name.data[at]) || is_upper(name.data[at - 1])))
+		while (at < name.len && len <= MAX_NAME_WORD_LENGTH && is_letter(name.data[at]))
+		{
+			if (len > 1 && begins_camel_case_word(name, at))
+				break;
 			word[len++] = (char) (name.data[at++] | 0x20);
+		}
 		at += len == 1;
 		word[len] = ' ';
 		*is_version |= strstr(" version ver release firmware ", word) != NULL;
@@ -108,8 +118,9 @@ static const char *
 remove_null_spelling(rc_value_set *set, bool is_text)
 {
 	static const char *const spellings[] = {"", "null", "\\N"};
+	size_t		nspellings = is_text ? sizeof(spellings) / sizeof(*spellings) : 1;
 
-	for (size_t i = 0; i < (is_text ? sizeof(spellings) / sizeof(*spellings) : 1); i++)
+	for (size_t i = 0; i < nspellings; i++)
 	{
 		rc_bytes	null = {(const uint8_t *) spellings[i], strlen(spellings[i])};
 		rc_bytes   *at = bsearch(&null, set->values, set->n, sizeof(rc_bytes), rc_bytes_order);
@@ -130,12 +141,26 @@ is_printable_utf8(rc_bytes value)
 	for (size_t at = 0; at < value.len;)
 	{
 		uint8_t		c = value.data[at++];
-		uint8_t		low = c == 0xE0 ? 0xA0 : c == 0xF0 ? 0x90 : 0x80;
-		uint8_t		high = c == 0xED ? 0x9F : c == 0xF4 ? 0x8F : 0xBF;
+		uint8_t		low = 0x80;
+		uint8_t		high = 0xBF;
 
-		if ((c < ' ' && c != '\t' && c != '\n' && c != '\r') || (c >= 0x7F && c < 0xC2) || c > 0xF4)
+		if (c < ' ' && c != '\t' && c != '\n' && c != '\r')
 			return false;
-		for (int more = (c >= 0xC2) + (c >= 0xE0) + (c >= 0xF0); more > 0; more--, at++, low = 0x80, high = 0xBF)
+		if (c < 0x7F)
+			continue;
+		/* DEL, or a byte with which no character begins */
+		if (c < 0xC2 || c > 0xF4)
+			return false;
+		/* The range of the second byte excludes overlong forms, surrogates, and code points above U+10FFFF. */
+		if (c == 0xE0)
+			low = 0xA0;
+		else if (c == 0xF0)
+			low = 0x90;
+		else if (c == 0xED)
+			high = 0x9F;
+		else if (c == 0xF4)
+			high = 0x8F;
+		for (int more = 1 + (c >= 0xE0) + (c >= 0xF0); more > 0; more--, at++, low = 0x80, high = 0xBF)
 			if (at == value.len || value.data[at] < low || value.data[at] > high)
 				return false;
 	}
@@ -154,20 +179,25 @@ rc_classify_int64_or_epoch_ms(const rc_value_set *set, int64_t (*read) (rc_bytes
 	int64_t		least = INT64_MAX;
 	int64_t		greatest = INT64_MIN;
 	bool		whole_seconds = set->n >= MIN_SAMPLES_TO_INFER_TIMESTAMP;
+	int64_t		earliest_time = set->name == RC_NAME_TIME ? EPOCH_MS_OF_1973 : EPOCH_MS_OF_2000;
 
 	for (size_t i = 0; i < set->n; i++)
 	{
 		int64_t		number = read(set->values[i]);
 
-		least = number < least ? number : least;
-		greatest = number > greatest ? number : greatest;
+		if (number < least)
+			least = number;
+		if (number > greatest)
+			greatest = number;
 		whole_seconds &= number % 1000 == 0;
 	}
 	found->type = RC_VALUE_INT64;
-	if (least < (set->name == RC_NAME_TIME ? EPOCH_MS_OF_1973 : EPOCH_MS_OF_2000) || greatest >= EPOCH_MS_OF_2100)
+	if (least < earliest_time || greatest >= EPOCH_MS_OF_2100)
 		return;
-	found->is_epoch = (set->name == RC_NAME_TIME && greatest >= EPOCH_MS_OF_2000) ||
-		(set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS);
+	if (set->name == RC_NAME_TIME)
+		found->is_epoch = greatest >= EPOCH_MS_OF_2000;
+	else
+		found->is_epoch = set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS;
 	if (found->is_epoch)
 		found->type = RC_VALUE_INSTANT;
 	else
@@ -265,5 +295,7 @@ rc_class_sql_type(const rc_value_class *found)
 		[RC_VALUE_INSTANT] = "timestamptz"
 	};
 
-	return found->type == RC_VALUE_UNKNOWN && found->form == RC_FORM_TEXT ? "text" : names[found->type];
+	if (found->type == RC_VALUE_UNKNOWN && found->form == RC_FORM_TEXT)
+		return "text";
+	return names[found->type];
 }

@@ -112,7 +112,9 @@ is_plausible_float(rc_bytes value)
 {
 	double		number = magnitude_as_float(value);
 
-	return value.len == 4 ? number > 1e-9 && number < 1e12 : number > 1e-30 && number < 1e30;
+	if (value.len == 4)
+		return number > 1e-9 && number < 1e12;
+	return number > 1e-30 && number < 1e30;
 }
 
 /* Tests for zero, an infinity, MAX_VALUE or Java's NaN. */
@@ -135,7 +137,9 @@ float_fits_decimal_digits(rc_bytes value, int digits)
 	if (is_small_integer(value) || is_special_float(value))
 		return false;
 	snprintf(text, sizeof(text), "%.*e", digits - 1, number);
-	return (value.len == 4 ? strtof(text, NULL) : strtod(text, NULL)) == number;
+	if (value.len == 4)
+		return strtof(text, NULL) == number;
+	return strtod(text, NULL) == number;
 }
 
 /* Tests for a float with very few decimal digits, as at most one in 3000 random values has. */
@@ -164,10 +168,12 @@ looks_like_short_text(rc_bytes value)
 	for (size_t i = 0; i < len; i++)
 	{
 		uint8_t		c = value.data[i];
+		bool		is_letter = (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+		bool		is_digit = c >= '0' && c <= '9';
 
 		if (c >= 0xC0 && i > 0 && len == value.len)
 			foreign++;
-		else if (!((c | 0x20) >= 'a' && (c | 0x20) <= 'z') && !(c >= '0' && c <= '9') && c != '-' && c != '_')
+		else if (!is_letter && !is_digit && c != '-' && c != '_')
 			return false;
 	}
 	return len >= 3 && foreign <= 1;
@@ -507,23 +513,39 @@ values_exclude_postgres(const rc_value_set *set, rc_value_type type)
 		rc_values_count_matching(set, is_integer_of_java_only) > 0;
 }
 
+static bool
+may_be_phoenix_numbers(const rc_value_set *set, bool is_float, size_t nsmall)
+{
+	/* Phoenix's integers and dates begin with 7F or above.  None of its floats has the bytes of Java's 0 or NaN. */
+	if (is_float)
+		return rc_values_count_matching(set, is_special_float) == 0 && may_be_phoenix_floats(set);
+	return set->values[0].data[0] >= 0x7F && nsmall < set->n;
+}
+
+/* Tests whether the values may be records of Avro or Protocol Buffers. */
+static bool
+may_be_records(const rc_value_set *set, bool is_float, size_t nsmall)
+{
+	/* The last byte of a big-endian number is as often above 7F as below, unless the number is round or small. */
+	if (!rc_values_all_match(set, ends_like_record))
+		return false;
+	if (is_float)
+		return set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && set->values[set->n / 2].data[set->width - 1] != 0;
+	return nsmall * 2 < set->n || rc_values_all_match(set, is_first_union_branch);
+}
+
 /* Returns a doubt that names the rival of a number type, or NULL. */
 static const char *
 find_rival(const rc_value_set *set, rc_value_type type)
 {
 	bool		is_float = type == RC_VALUE_FLOAT || type == RC_VALUE_DOUBLE;
-	size_t		small = rc_values_count_matching(set, is_small_integer);
+	size_t		nsmall = rc_values_count_matching(set, is_small_integer);
 
-	/* Phoenix's integers and dates begin with 7F or above.  None of its floats has the bytes of Java's 0 or NaN. */
-	if (is_float ? rc_values_count_matching(set, is_special_float) == 0 && may_be_phoenix_floats(set) :
-		set->values[0].data[0] >= 0x7F && small < set->n)
+	if (may_be_phoenix_numbers(set, is_float, nsmall))
 		return "encoding phoenix or binary?";
 	if (type != RC_VALUE_UNKNOWN && may_be_little_endian(set, is_float))
 		return "little-endian, or encoding binary?";
-	/* The last byte of a big-endian number is as often above 7F as below, unless the number is round or small. */
-	if (type != RC_VALUE_UNKNOWN && rc_values_all_match(set, ends_like_record) &&
-		(is_float ? set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && set->values[set->n / 2].data[set->width - 1] != 0 :
-		 small * 2 < set->n || rc_values_all_match(set, is_first_union_branch)))
+	if (type != RC_VALUE_UNKNOWN && may_be_records(set, is_float, nsmall))
 		return "encoding avro or protobuf, or binary?";
 	return NULL;
 }
@@ -538,7 +560,9 @@ candidate_types_hint(const rc_value_set *set)
 
 	if (set->width < sizeof(by_width) / sizeof(*by_width) && by_width[set->width] != NULL)
 		return by_width[set->width];
-	return set->n > 1 && rc_values_all_match(set, is_ordered_bytes_value) ? "encoding ordered?" : NULL;
+	if (set->n > 1 && rc_values_all_match(set, is_ordered_bytes_value))
+		return "encoding ordered?";
+	return NULL;
 }
 
 static void
@@ -567,8 +591,14 @@ rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 	else if (set->width == 2 && values_look_like_integers(set))
 		found->type = RC_VALUE_INT16;
 	else if (set->width == 4)
-		found->type = values_look_like_floats(set) ? RC_VALUE_FLOAT :
-			values_look_like_integers(set) ? RC_VALUE_INT32 : RC_VALUE_UNKNOWN;
+	{
+		if (values_look_like_floats(set))
+			found->type = RC_VALUE_FLOAT;
+		else if (values_look_like_integers(set))
+			found->type = RC_VALUE_INT32;
+		else
+			found->type = RC_VALUE_UNKNOWN;
+	}
 	else if (set->width == 8)
 		infer_type_of_8_byte_values(set, found);
 	else if (set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && rc_values_all_match(set, is_uuid) &&

@@ -101,14 +101,19 @@ decimal_scale_of_text(rc_bytes value)
 	return consume_decimal(&value);
 }
 
+static bool
+is_negative_zero(rc_bytes value)
+{
+	return consume_literal(&value, "-") && consume_characters_in_set(&value, "0.") > 0 && value.len == 0;
+}
+
 /* Tests for a plain decimal number other than negative zero, which the type numeric lacks. */
 static bool
 is_decimal(rc_bytes value)
 {
-	rc_bytes	zero = value;
+	rc_bytes	rest = value;
 
-	return consume_decimal(&value) >= 0 && value.len == 0 &&
-		!(consume_literal(&zero, "-") && consume_characters_in_set(&zero, "0.") > 0 && zero.len == 0);
+	return consume_decimal(&rest) >= 0 && rest.len == 0 && !is_negative_zero(value);
 }
 
 static bool
@@ -179,15 +184,25 @@ may_be_version_numbers(const rc_value_set *set)
 	return scales_differ && has_trailing_zero;
 }
 
-static void
-infer_number_type_from_text(const rc_value_set *set, rc_value_class *found)
+static bool
+may_be_numeric_codes(const rc_value_set *set, bool are_longs)
 {
 	bool		fills_width = set->width >= MIN_DIGITS_OF_NUMERIC_CODE && set->values[0].data[0] == '1' &&
 		set->values[set->n - 1].data[0] == '9';
+
+	if (set->name == RC_NAME_CODE)
+		return true;
+	if (are_longs)
+		return fills_width && set->name != RC_NAME_NUMBER;
+	return rc_values_count_matching(set, has_fraction) == 0;
+}
+
+static void
+infer_number_type_from_text(const rc_value_set *set, rc_value_class *found)
+{
 	bool		are_longs = rc_values_all_match(set, is_int64_text);
 
-	if (set->name == RC_NAME_CODE ||
-		(are_longs ? fills_width && set->name != RC_NAME_NUMBER : rc_values_count_matching(set, has_fraction) == 0))
+	if (may_be_numeric_codes(set, are_longs))
 		found->doubt = "codes or numbers?";
 	else if (are_longs)
 	{
@@ -204,7 +219,8 @@ infer_number_type_from_text(const rc_value_set *set, rc_value_class *found)
 		/* Only a needless zero proves a fixed scale.  Java and Python write "5.0" beside "4.25". */
 		for (const rc_bytes *value = set->values; value < set->values + set->n; value++)
 		{
-			scale = decimal_scale_of_text(*value) == scale && value->len <= RC_CLASS_PRECISION ? scale : 0;
+			if (decimal_scale_of_text(*value) != scale || value->len > RC_CLASS_PRECISION)
+				scale = 0;
 			is_padded |= value->data[value->len - 1] == '0';
 		}
 		found->scale = scale > 1 && is_padded ? scale : 0;
@@ -222,8 +238,9 @@ consume_date(rc_bytes *rest, const char *separator)
 	int			month = consume_literal(rest, separator) ? consume_fixed_width_number(rest, 2, 12) : -1;
 	bool		is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
 
-	return year > 0 && month > 0 && consume_literal(rest, separator) &&
-		consume_fixed_width_number(rest, 2, days[month - 1] + (month == 2 && is_leap)) > 0;
+	if (year <= 0 || month <= 0 || !consume_literal(rest, separator))
+		return false;
+	return consume_fixed_width_number(rest, 2, days[month - 1] + (month == 2 && is_leap)) > 0;
 }
 
 static bool
@@ -250,6 +267,15 @@ consume_time_zone_offset(rc_bytes *rest)
 	return (!consume_literal(rest, ":") && rest->len == 0) || consume_fixed_width_number(rest, 2, 59) >= 0;
 }
 
+/* Returns the pattern of to_char for a fraction of a second with 0, 3 or 6 digits. */
+static const char *
+second_fraction_pattern(size_t digits)
+{
+	if (digits == 0)
+		return "";
+	return digits == 3 ? ".MS" : ".US";
+}
+
 /* Classifies one time of ISO 8601.  Java omits seconds that are zero. */
 static rc_value_class
 classify_iso8601_timestamp(rc_bytes rest)
@@ -264,8 +290,11 @@ classify_iso8601_timestamp(rc_bytes rest)
 	if (!consume_date(&rest, "-"))
 		return found;
 	has_t = consume_literal(&rest, "T");
-	if (!(has_t || consume_literal(&rest, " ")) || consume_fixed_width_number(&rest, 2, 23) < 0 ||
-		!consume_literal(&rest, ":") || consume_fixed_width_number(&rest, 2, 59) < 0)
+	if (!has_t && !consume_literal(&rest, " "))
+		return found;
+	/* hours and minutes */
+	if (consume_fixed_width_number(&rest, 2, 23) < 0 || !consume_literal(&rest, ":") ||
+		consume_fixed_width_number(&rest, 2, 59) < 0)
 		return found;
 	has_seconds = consume_literal(&rest, ":");
 	if (has_seconds &&
@@ -279,9 +308,10 @@ classify_iso8601_timestamp(rc_bytes rest)
 	if (digits > MAX_SECOND_FRACTION_DIGITS)
 		return (rc_value_class) {.form = RC_FORM_TEXT,.doubt = "times with nanoseconds?"};
 	found.type = has_z || has_offset ? RC_VALUE_INSTANT : RC_VALUE_LOCAL_TIME;
-	if (!has_offset && digits % 3 == 0)
-		snprintf(found.format, sizeof(found.format), "YYYY-MM-DD%sHH24:MI%s%s%s", has_t ? "\"T\"" : " ",
-				 has_seconds ? ":SS" : "", digits == 0 ? "" : digits == 3 ? ".MS" : ".US", has_z ? "\"Z\"" : "");
+	if (has_offset || digits % 3 != 0)
+		return found;
+	snprintf(found.format, sizeof(found.format), "YYYY-MM-DD%sHH24:MI%s%s%s", has_t ? "\"T\"" : " ",
+			 has_seconds ? ":SS" : "", second_fraction_pattern(digits), has_z ? "\"Z\"" : "");
 	return found;
 }
 

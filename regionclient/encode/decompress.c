@@ -99,9 +99,10 @@ decompress_zlib_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	z->next_out = d->plain.data;
 	z->avail_out = DECOMPRESS_STEP_MAX_BYTES;
 	result = inflate(z, Z_NO_FLUSH);
+	if (result == Z_MEM_ERROR)
+		return rc_no_memory(err);
 	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
-		return result == Z_MEM_ERROR ? rc_no_memory(err) :
-			damaged_input_error(z->msg != NULL ? z->msg : zError(result), err);
+		return damaged_input_error(z->msg != NULL ? z->msg : zError(result), err);
 	*input = rc_bytes_after(*input, input->len - z->avail_in);
 	d->plain.len = DECOMPRESS_STEP_MAX_BYTES - z->avail_out;
 	d->between_streams = result == Z_STREAM_END;
@@ -141,8 +142,10 @@ decompress_bzip2_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	bz->next_out = (char *) d->plain.data;
 	bz->avail_out = DECOMPRESS_STEP_MAX_BYTES;
 	result = BZ2_bzDecompress(bz);
+	if (result == BZ_MEM_ERROR)
+		return rc_no_memory(err);
 	if (result != BZ_OK && result != BZ_STREAM_END)
-		return result == BZ_MEM_ERROR ? rc_no_memory(err) : damaged_input_error("invalid data or checksum", err);
+		return damaged_input_error("invalid data or checksum", err);
 	*input = rc_bytes_after(*input, input->len - bz->avail_in);
 	d->plain.len = DECOMPRESS_STEP_MAX_BYTES - bz->avail_out;
 	d->between_streams = result == BZ_STREAM_END;
@@ -166,9 +169,10 @@ decompress_xz_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	result = lzma_code(xz, LZMA_RUN);
 	if (result == LZMA_MEM_ERROR)
 		return rc_no_memory(err);
+	if (result == LZMA_MEMLIMIT_ERROR)
+		return damaged_input_error("the dictionary is too large", err);
 	if (result != LZMA_OK && result != LZMA_STREAM_END && result != LZMA_BUF_ERROR)
-		return damaged_input_error(result == LZMA_MEMLIMIT_ERROR ? "the dictionary is too large" :
-								   "invalid data or checksum", err);
+		return damaged_input_error("invalid data or checksum", err);
 	*input = rc_bytes_after(*input, input->len - xz->avail_in);
 	d->plain.len = DECOMPRESS_STEP_MAX_BYTES - xz->avail_out;
 	d->between_streams = result == LZMA_STREAM_END;
@@ -190,7 +194,9 @@ set_snappy_block_or_chunk_size(rc_decompressor *d, size_t length, rc_error *err)
 		return damaged_input_error("invalid length of a chunk", err);
 	else
 		d->chunk_size = length;
-	return d->chunk_size > d->limit ? chunk_too_large_error(d, err) : RC_OK;
+	if (d->chunk_size > d->limit)
+		return chunk_too_large_error(d, err);
+	return RC_OK;
 }
 
 static rc_status
@@ -227,8 +233,10 @@ decompress_snappy_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	d->between_streams = false;
 	if (taken < missing)
 		return RC_OK;
-	status = d->chunk_size > 0 ? decompress_snappy_chunk(d, err) :
-		set_snappy_block_or_chunk_size(d, rc_load_u32(d->partial_input.data), err);
+	if (d->chunk_size > 0)
+		status = decompress_snappy_chunk(d, err);
+	else
+		status = set_snappy_block_or_chunk_size(d, rc_load_u32(d->partial_input.data), err);
 	d->partial_input.len = 0;
 	d->between_streams = d->block_left == 0;
 	return status;

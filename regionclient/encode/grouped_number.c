@@ -29,7 +29,9 @@ separator_length(const uint8_t *at, const uint8_t *end)
 	/* UTF-8 of the no-break space; then of the narrow no-break space, thin space and typographic apostrophe. */
 	if (at[0] == 0xC2 && at[1] == 0xA0)
 		return 2;
-	if (at[0] == 0xE2 && at[1] == 0x80 && (at[2] == 0xAF || at[2] == 0x89 || at[2] == 0x99))
+	if (at[0] != 0xE2 || at[1] != 0x80)
+		return 0;
+	if (at[2] == 0xAF || at[2] == 0x89 || at[2] == 0x99)
 		return 3;
 	return 0;
 }
@@ -50,13 +52,21 @@ rc_grouped_number_parse(rc_bytes text, rc_grouped_number *number)
 		at += step;
 	if (at == separator)
 		return false;
-	number->decimal = *separator == ',' ? '.' : *separator == '.' ? ',' : '\0';
+	if (*separator == ',')
+		number->decimal = '.';
+	else if (*separator == '.')
+		number->decimal = ',';
+	else
+		number->decimal = '\0';
 	number->is_punctuated = number->decimal != '\0';
 	number->is_ambiguous = number->is_punctuated && separator + step == end;
 	if (at == end)
 		return true;
 	number->decimal = (char) *at;
-	return (*at == '.' || *at == ',') && *at != *separator && at + 1 < end && skip_digits(at + 1, end) == end;
+	/* Only a fraction may follow, after a point or comma that is not the thousands separator. */
+	if ((*at != '.' && *at != ',') || *at == *separator)
+		return false;
+	return at + 1 < end && skip_digits(at + 1, end) == end;
 }
 
 rc_bytes

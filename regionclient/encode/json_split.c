@@ -18,10 +18,16 @@ peek(const uint8_t *at, const uint8_t *end)
 	return at < end ? *at : '\0';
 }
 
+static inline bool
+is_json_space(uint8_t c)
+{
+	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
+
 static inline const uint8_t *
 skip_space(const uint8_t *at, const uint8_t *end)
 {
-	while (at < end && *at <= ' ' && (*at == ' ' || *at == '\t' || *at == '\n' || *at == '\r'))
+	while (at < end && *at <= ' ' && is_json_space(*at))
 		at++;
 	return at;
 }
@@ -120,8 +126,16 @@ skip_value(const uint8_t *at, const uint8_t *end, int depth, rc_json_parts *part
 	if (peek(at, end) == '"')
 		return skip_string(at + 1, end, parts);
 	if (peek(at, end) == '{' || peek(at, end) == '[')
-		return (parts->too_large = depth >= RC_JSON_MAX_DEPTH) ? NULL : skip_container(at, end, depth, parts);
-	return (after = skip_number(at, end)) != NULL ? after : skip_word(at, end, parts);
+	{
+		parts->too_large = depth >= RC_JSON_MAX_DEPTH;
+		if (parts->too_large)
+			return NULL;
+		return skip_container(at, end, depth, parts);
+	}
+	after = skip_number(at, end);
+	if (after != NULL)
+		return after;
+	return skip_word(at, end, parts);
 }
 
 /* Skips an object or array.  The parts of the outermost one are stored. */
