@@ -25,15 +25,24 @@ list_append(rc_link_list *list, rc_link *link)
 	link->list = list;
 	link->next = NULL;
 	link->before = list->last;
-	*(list->last != NULL ? &list->last->next : &list->first) = link;
+	if (list->last != NULL)
+		list->last->next = link;
+	else
+		list->first = link;
 	list->last = link;
 }
 
 static void
 list_remove(rc_link *link)
 {
-	*(link->before != NULL ? &link->before->next : &link->list->first) = link->next;
-	*(link->next != NULL ? &link->next->before : &link->list->last) = link->before;
+	if (link->before != NULL)
+		link->before->next = link->next;
+	else
+		link->list->first = link->next;
+	if (link->next != NULL)
+		link->next->before = link->before;
+	else
+		link->list->last = link->before;
 }
 
 void
@@ -147,7 +156,9 @@ rc_link_take_descriptor(rc_link *link)
 	client->queued -= link->queued;
 	link->queued = !taken && can_wait;
 	client->queued += link->queued;
-	return taken ? RC_OK : can_wait ? RC_AGAIN : RC_NO_DESCRIPTORS;
+	if (taken)
+		return RC_OK;
+	return can_wait ? RC_AGAIN : RC_NO_DESCRIPTORS;
 }
 
 static bool

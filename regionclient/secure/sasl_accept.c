@@ -37,8 +37,9 @@ rc_acceptor_begin(rc_sasl_acceptor *acceptor, const rc_sink_config *config, rc_e
 		major = gss_acquire_cred_from(&minor, name, GSS_C_INDEFINITE, (gss_OID_set) gss_mech_set_krb5, GSS_C_ACCEPT,
 									  &store, &acceptor->cred, NULL, NULL);
 	gss_release_name(&ignored, &name);
-	return major == GSS_S_COMPLETE ? RC_OK :
-		rc_gss_error(err, RC_BAD_KEYTAB, "could not read the principal's key", major, minor);
+	if (major != GSS_S_COMPLETE)
+		return rc_gss_error(err, RC_BAD_KEYTAB, "could not read the principal's key", major, minor);
+	return RC_OK;
 }
 
 static OM_uint32

@@ -86,7 +86,9 @@ flush_output_buffer(sasl_connection *s, rc_error *err)
 static rc_bytes
 unread_input_bytes(const sasl_connection *s)
 {
-	return s->in.len == 0 ? rc_bytes_of(NULL, 0) : rc_bytes_of(s->in.data + s->in_at, s->in.len - s->in_at);
+	if (s->in.len == 0)
+		return rc_bytes_of(NULL, 0);
+	return rc_bytes_of(s->in.data + s->in_at, s->in.len - s->in_at);
 }
 
 /*
@@ -164,9 +166,9 @@ exchange_context_token(sasl_connection *s, rc_bytes token, rc_error *err)
 	if (GSS_ERROR(major))
 	{
 		gss_release_buffer(&ignored, &ours);
-		return token.len == 0 ?
-			rc_gss_error(err, RC_NO_TICKET, "could not log in by Kerberos", major, minor) :
-			rc_gss_error(err, RC_PROTOCOL, "the server did not prove who it is", major, minor);
+		if (token.len == 0)
+			return rc_gss_error(err, RC_NO_TICKET, "could not log in by Kerberos", major, minor);
+		return rc_gss_error(err, RC_PROTOCOL, "the server did not prove who it is", major, minor);
 	}
 	/* Send the token even if it is empty, because the server waits for it. */
 	status = queue_login_token(s, ours.value, ours.length, err);
@@ -228,10 +230,14 @@ answer_protection_offer(sasl_connection *s, rc_bytes token, rc_error *err)
 	plain = (gss_buffer_desc) {sizeof(choice), choice};
 	major = gss_wrap(&minor, s->context, 0, GSS_C_QOP_DEFAULT, &plain, NULL, &ours);
 	if (major == GSS_S_COMPLETE && s->protection != RC_PROTECTION_AUTHENTICATION)
+	{
+		OM_uint32	max_wrapped = MAX_SENT_WRAPPED_BYTES;
+
+		if (offer.max_size > 0 && offer.max_size < max_wrapped)
+			max_wrapped = offer.max_size;
 		major = gss_wrap_size_limit(&minor, s->context, s->protection == RC_PROTECTION_PRIVACY,
-									GSS_C_QOP_DEFAULT,
-									offer.max_size > 0 && offer.max_size < MAX_SENT_WRAPPED_BYTES ?
-									offer.max_size : MAX_SENT_WRAPPED_BYTES, &s->max_plain);
+									GSS_C_QOP_DEFAULT, max_wrapped, &s->max_plain);
+	}
 	if (major != GSS_S_COMPLETE || (s->protection != RC_PROTECTION_AUTHENTICATION && s->max_plain == 0))
 		status = rc_gss_error(err, RC_PROTOCOL, "could not agree upon a protection", major, minor);
 	else
@@ -272,8 +278,9 @@ step_sasl_login(rc_transport *transport, rc_error *err)
 		else if (s->phase == SASL_UP)
 		{
 			release_login_state(s);
-			return unread_input_bytes(s).len == 0 ? RC_OK :
-				rc_error_set(err, RC_PROTOCOL, "the server speaks before it is asked");
+			if (unread_input_bytes(s).len != 0)
+				return rc_error_set(err, RC_PROTOCOL, "the server speaks before it is asked");
+			return RC_OK;
 		}
 		while ((status = rc_sasl_parse(unread_input_bytes(s), &answer, err)) == RC_AGAIN)
 		{
@@ -282,14 +289,19 @@ step_sasl_login(rc_transport *transport, rc_error *err)
 				return rc_error_set(err, RC_DISCONNECTED, "server closed the connection during the login");
 			if (status != RC_OK)
 			{
-				if (unsent.status != RC_OK)
-					*err = unsent;
-				return unsent.status != RC_OK ? unsent.status : status;
+				if (unsent.status == RC_OK)
+					return status;
+				*err = unsent;
+				return unsent.status;
 			}
 		}
 		if (status == RC_OK)
-			status = s->phase == SASL_GREETING ? exchange_context_token(s, answer.token, err) :
-				answer_protection_offer(s, answer.token, err);
+		{
+			if (s->phase == SASL_GREETING)
+				status = exchange_context_token(s, answer.token, err);
+			else
+				status = answer_protection_offer(s, answer.token, err);
+		}
 		if (status != RC_OK)
 			return status;
 		s->in_at += answer.size;
@@ -303,7 +315,7 @@ static rc_status
 wrap_outgoing_message(sasl_connection *s, rc_bytes bytes, rc_error *err)
 {
 	bool		encrypt = s->protection == RC_PROTECTION_PRIVACY;
-	gss_buffer_desc plain = {bytes.len < s->max_plain ? bytes.len : s->max_plain, (void *) bytes.data};
+	gss_buffer_desc plain = {rc_min(bytes.len, s->max_plain), (void *) bytes.data};
 	gss_buffer_desc wrapped = GSS_C_EMPTY_BUFFER;
 	int			encrypted = 0;
 	OM_uint32	major;
@@ -351,7 +363,9 @@ is_one_whole_rpc_frame(rc_bytes plain)
 static uint64_t
 wrap_token_sequence_number(rc_bytes unit)
 {
-	return unit.len >= 16 && rc_load_u16(unit.data) == 0x0504 ? rc_load_u64(unit.data + 8) : 0;
+	if (unit.len < 16 || rc_load_u16(unit.data) != 0x0504)
+		return 0;
+	return rc_load_u64(unit.data + 8);
 }
 
 static OM_uint32
@@ -398,9 +412,12 @@ unwrap_and_check_message(sasl_connection *s, rc_bytes unit, rc_error *err)
 	int			encrypted = 0;
 	rc_bytes	plain;
 	OM_uint32	minor;
-	OM_uint32	major = number != 0 && number == s->next_number ? unwrap_in_place(s, unit, &plain, &encrypted, &minor) :
-		unwrap_by_copy(s, unit, &plain, &encrypted, &minor);
+	OM_uint32	major;
 
+	if (number != 0 && number == s->next_number)
+		major = unwrap_in_place(s, unit, &plain, &encrypted, &minor);
+	else
+		major = unwrap_by_copy(s, unit, &plain, &encrypted, &minor);
 	/* GSSAPI reports a gap or a duplicate only as supplementary status, not as an error. */
 	if (GSS_ERROR(major) || (major & GSS_S_DUPLICATE_TOKEN) != 0)
 		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", major, minor);
@@ -428,8 +445,10 @@ find_whole_wrapped_message(const sasl_connection *s, rc_bytes *unit, size_t *nee
 	rc_status	status = rc_sasl_read_wrapped_length(have, s->max_received, &len, err);
 
 	*need = status == RC_OK ? 4 + len : 4;
-	if (status != RC_OK || have.len < *need)
-		return status != RC_OK ? status : RC_AGAIN;
+	if (status != RC_OK)
+		return status;
+	if (have.len < *need)
+		return RC_AGAIN;
 	*unit = rc_bytes_of(have.data + 4, len);
 	return RC_OK;
 }
@@ -545,7 +564,9 @@ import_server_name(sasl_connection *s, const char *principal, rc_error *err)
 	OM_uint32	minor;
 	OM_uint32	major = gss_import_name(&minor, &name, (gss_OID) GSS_KRB5_NT_PRINCIPAL_NAME, &s->server);
 
-	return major == GSS_S_COMPLETE ? RC_OK : rc_gss_error(err, RC_NO_TICKET, "invalid principal", major, minor);
+	if (major != GSS_S_COMPLETE)
+		return rc_gss_error(err, RC_NO_TICKET, "invalid principal", major, minor);
+	return RC_OK;
 }
 
 static sasl_connection *

@@ -107,9 +107,10 @@ configure_ssl_context(rc_tls *tls, SSL_CTX *context, rc_error *err)
 	/* Read several records per system call.  A larger buffer would be mmap'ed anew each time. */
 	SSL_CTX_set_read_ahead(context, 1);
 	SSL_CTX_set_default_read_buffer_len(context, 64 * 1024);
-	if (ca == NULL ? SSL_CTX_set_default_verify_paths(context) != 1 :
-		SSL_CTX_load_verify_locations(context, ca, NULL) != 1)
-		return tls_file_error(err, "authorities", ca ? ca : "the system's directory");
+	if (ca == NULL && SSL_CTX_set_default_verify_paths(context) != 1)
+		return tls_file_error(err, "authorities", "the system's directory");
+	if (ca != NULL && SSL_CTX_load_verify_locations(context, ca, NULL) != 1)
+		return tls_file_error(err, "authorities", ca);
 	if (cert != NULL && SSL_CTX_use_certificate_chain_file(context, cert) != 1)
 		return tls_file_error(err, "certificate", cert);
 	if (key != NULL && SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1)

@@ -98,6 +98,12 @@ create_transport_bio(tls_link *t)
 
 /* ----- errors ----- */
 
+static const char *
+peer_role(const tls_link *t)
+{
+	return SSL_is_server(t->ssl) ? "client" : "server";
+}
+
 /* Converts the `result` of a failed OpenSSL call to RC_AGAIN or an error. */
 static rc_status
 status_of_failed_ssl_call(tls_link *t, int result, rc_error *err)
@@ -122,13 +128,14 @@ status_of_failed_ssl_call(tls_link *t, int result, rc_error *err)
 	if (ERR_GET_REASON(first) == SSL_R_WRONG_VERSION_NUMBER && !t->up)
 	{
 		ERR_clear_error();
-		return rc_error_set(err, RC_NO_TLS, "the %s does not speak TLS", SSL_is_server(t->ssl) ? "client" : "server");
+		return rc_error_set(err, RC_NO_TLS, "the %s does not speak TLS", peer_role(t));
 	}
 	if (t->ended)
 	{
 		ERR_clear_error();
-		return rc_error_set(err, t->up ? RC_DISCONNECTED : RC_NO_TLS, "%s closed the connection%s",
-							SSL_is_server(t->ssl) ? "client" : "server", t->up ? "" : " when TLS began");
+		if (t->up)
+			return rc_error_set(err, RC_DISCONNECTED, "%s closed the connection", peer_role(t));
+		return rc_error_set(err, RC_NO_TLS, "%s closed the connection when TLS began", peer_role(t));
 	}
 	return rc_tls_error(err, RC_NO_TLS, "TLS failed");
 }
@@ -159,7 +166,9 @@ tls_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 
 	ERR_clear_error();
 	result = SSL_write_ex(t->ssl, bytes.data, bytes.len, sent);
-	return result == 1 ? RC_OK : status_of_failed_ssl_call(t, result, err);
+	if (result != 1)
+		return status_of_failed_ssl_call(t, result, err);
+	return RC_OK;
 }
 
 static rc_status
