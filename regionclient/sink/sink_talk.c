@@ -60,7 +60,7 @@ receive_exact_bytes(sink_connection *t, size_t len, rc_error *err)
 	rc_buf_free(&t->in);
 	while (t->in.len < len)
 	{
-		size_t		read_size = len - t->in.len < READ_CHUNK_BYTES ? len - t->in.len : READ_CHUNK_BYTES;
+		size_t		read_size = rc_min(len - t->in.len, READ_CHUNK_BYTES);
 		uint8_t    *to = rc_buf_reserve(&t->in, read_size);
 		size_t		got;
 		bool		drained;
@@ -69,8 +69,10 @@ receive_exact_bytes(sink_connection *t, size_t len, rc_error *err)
 		if (to == NULL)
 			return rc_no_memory(err);
 		status = t->transport->ops->recv(t->transport, to, read_size, &got, &drained, err);
-		if (status != RC_OK || got == 0)
-			return status != RC_OK ? status : RC_DISCONNECTED;
+		if (status != RC_OK)
+			return status;
+		if (got == 0)
+			return RC_DISCONNECTED;
 		t->in.len += got;
 	}
 	return RC_OK;
@@ -86,8 +88,9 @@ receive_frame(sink_connection *t, size_t max_size, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	len = rc_load_u32(t->in.data);
-	return len <= max_size ? receive_exact_bytes(t, len, err) :
-		rc_error_set(err, RC_TOO_LARGE, "a message of %zu bytes is too large", len);
+	if (len > max_size)
+		return rc_error_set(err, RC_TOO_LARGE, "a message of %zu bytes is too large", len);
+	return receive_exact_bytes(t, len, err);
 }
 
 static rc_status
@@ -160,16 +163,18 @@ static rc_status
 run_handshake(sink_connection *t, rc_error *err)
 {
 	bool		kerberos = config->principal != NULL;
-	rc_status	status = tls != NULL ? begin_tls(&t->transport, err) : RC_OK;
+	const char *preamble = kerberos ? RC_SASL_PREAMBLE : SIMPLE_AUTH_PREAMBLE;
+	rc_status	status = RC_OK;
 
+	if (tls != NULL)
+		status = begin_tls(&t->transport, err);
 	if (status == RC_OK)
 		status = t->transport->ops->step(t->transport, err);
 	if (status == RC_OK)
 		status = receive_exact_bytes(t, RC_SASL_PREAMBLE_LEN, err);
 	if (status != RC_OK)
 		return status;
-	if (!rc_bytes_equal(rc_buf_bytes(&t->in),
-						rc_bytes_of(kerberos ? RC_SASL_PREAMBLE : SIMPLE_AUTH_PREAMBLE, RC_SASL_PREAMBLE_LEN)))
+	if (!rc_bytes_equal(rc_buf_bytes(&t->in), rc_bytes_of(preamble, RC_SASL_PREAMBLE_LEN)))
 		return rc_error_set(err, RC_PROTOCOL, "it does not speak HBase's RPC %s Kerberos",
 							kerberos ? "with" : "without");
 	if (kerberos)
@@ -179,7 +184,9 @@ run_handshake(sink_connection *t, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	t->wants_master = rc_header_names_master_service(rc_buf_bytes(&t->in));
-	return t->wants_master ? RC_OK : rc_replication_check_header(rc_buf_bytes(&t->in), err);
+	if (t->wants_master)
+		return RC_OK;
+	return rc_replication_check_header(rc_buf_bytes(&t->in), err);
 }
 
 rc_status
@@ -258,9 +265,16 @@ rc_sink_serve_connection(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
 	status = await_first_byte(fd) ? run_handshake(&t, err) : RC_DISCONNECTED;
 	set_socket_timeout(fd, IDLE_TIMEOUT_SECS);
 	while (status == RC_OK)
-		status = t.wants_master ? answer_call_to_peer_master(&t, err) : answer_replication_call(&t, keep, err);
+	{
+		if (t.wants_master)
+			status = answer_call_to_peer_master(&t, err);
+		else
+			status = answer_replication_call(&t, keep, err);
+	}
 	t.transport->ops->free(t.transport);
 	rc_buf_free(&t.in);
 	rc_buf_free(&t.out);
-	return status == RC_DISCONNECTED || status == RC_AGAIN ? RC_OK : status;
+	if (status == RC_DISCONNECTED || status == RC_AGAIN)
+		return RC_OK;
+	return status;
 }
