@@ -68,12 +68,14 @@ static int
 watch_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *of_socket)
 {
 	const rc_http *http = arg;
-	struct epoll_event event = {
-		.events = (what & CURL_POLL_IN ? EPOLLIN : 0) | (what & CURL_POLL_OUT ? EPOLLOUT : 0),.data.fd = fd
-	};
+	struct epoll_event event = {.events = 0,.data.fd = fd};
 
 	(void) easy;
 	(void) of_socket;
+	if (what & CURL_POLL_IN)
+		event.events |= EPOLLIN;
+	if (what & CURL_POLL_OUT)
+		event.events |= EPOLLOUT;
 	/* If a socket cannot be watched, its request times out. */
 	if (what == CURL_POLL_REMOVE)
 		epoll_ctl(http->source.fd, EPOLL_CTL_DEL, fd, NULL);
@@ -92,7 +94,10 @@ on_curl_timer_change(CURLM *multi, long ms, void *arg)
 	/*
 	 * The client's clock drops the fraction of a millisecond, and libcurl does not ask again if it is called too early.
 	 */
-	http->timer = ms < 0 ? INT64_MAX : rc_client_now(http->client) + ms + (ms > 0);
+	if (ms < 0)
+		http->timer = INT64_MAX;
+	else
+		http->timer = rc_client_now(http->client) + ms + (ms > 0);
 	return 0;
 }
 
@@ -101,7 +106,9 @@ on_header(char *data, size_t size, size_t n, void *arg)
 {
 	const rc_http_call *call = arg;
 
-	return call->callbacks->header(call->ctx, rc_bytes_of(data, size * n)) ? size * n : 0;
+	if (!call->callbacks->header(call->ctx, rc_bytes_of(data, size * n)))
+		return 0;
+	return size * n;
 }
 
 static size_t
@@ -109,7 +116,9 @@ on_body(char *data, size_t size, size_t n, void *arg)
 {
 	const rc_http_call *call = arg;
 
-	return call->callbacks->body(call->ctx, rc_bytes_of(data, size * n)) ? size * n : 0;
+	if (!call->callbacks->body(call->ctx, rc_bytes_of(data, size * n)))
+		return 0;
+	return size * n;
 }
 
 static size_t
@@ -118,7 +127,9 @@ supply_upload_bytes(char *to, size_t size, size_t n, void *arg)
 	const rc_http_call *call = arg;
 	size_t		len = size * n;
 
-	return call->callbacks->upload(call->ctx, (uint8_t *) to, &len) ? len : CURL_READFUNC_ABORT;
+	if (!call->callbacks->upload(call->ctx, (uint8_t *) to, &len))
+		return CURL_READFUNC_ABORT;
+	return len;
 }
 
 /* ----- calls ----- */
@@ -195,8 +206,7 @@ set_non_string_options(rc_http_call *call, const rc_http_request *request)
 	curl_easy_setopt(easy, CURLOPT_READFUNCTION, supply_upload_bytes);
 	curl_easy_setopt(easy, CURLOPT_READDATA, call);
 	if (request->expected > CURL_MAX_WRITE_SIZE)
-		curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
-						 (long) (request->expected < RECEIVE_BUFFER_BYTES ? request->expected : RECEIVE_BUFFER_BYTES));
+		curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long) rc_min(request->expected, RECEIVE_BUFFER_BYTES));
 	if (request->has_body)
 	{
 		curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);

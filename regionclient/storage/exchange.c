@@ -188,6 +188,24 @@ on_upload(void *ctx, uint8_t *to, size_t *len)
 	return true;
 }
 
+static rc_status
+storage_status_of_failed_request(rc_status status)
+{
+	switch (status)
+	{
+		case RC_CONNECT_FAILED:
+			return RC_STORAGE_UNREACHABLE;
+		case RC_DISCONNECTED:
+			return RC_STORAGE_FAILED;
+		case RC_PROTOCOL:
+			return RC_STORAGE_PROTOCOL;
+		case RC_BAD_CERTIFICATE:
+			return RC_STORAGE_UNTRUSTED;
+		default:
+			return status;
+	}
+}
+
 static void
 on_request_done(void *ctx, rc_status status, const char *reason)
 {
@@ -196,13 +214,12 @@ on_request_done(void *ctx, rc_status status, const char *reason)
 	char		text[120];
 
 	exchange->done = true;
-	/* A server may refuse an upload, and close the connection before the whole body is sent. */
-	if (status == RC_OK || exchange->outcome != RC_OK ||
-		(status == RC_DISCONNECTED && exchange->code >= 400 && exchange->has_body))
+	if (status == RC_OK || exchange->outcome != RC_OK)
 		return;
-	exchange->outcome = status == RC_CONNECT_FAILED ? RC_STORAGE_UNREACHABLE :
-		status == RC_DISCONNECTED ? RC_STORAGE_FAILED :
-		status == RC_PROTOCOL ? RC_STORAGE_PROTOCOL : status == RC_BAD_CERTIFICATE ? RC_STORAGE_UNTRUSTED : status;
+	/* A server may refuse an upload, and close the connection before the whole body is sent. */
+	if (status == RC_DISCONNECTED && exchange->code >= 400 && exchange->has_body)
+		return;
+	exchange->outcome = storage_status_of_failed_request(status);
 	rc_text_copy(text, sizeof(text), rc_bytes_cstr(reason));
 	snprintf(exchange->reason, sizeof(exchange->reason), "%.120s:%u: %s",
 			 exchange->origin.host, exchange->origin.port, text);
@@ -219,7 +236,11 @@ resolve_into_dns_entry(rc_client *client, rc_dns_entry *entry, rc_error *err)
 	size_t		len = 0;
 
 	if (rc_address_resolve(rc_client_alias(client, entry->origin.host), entry->origin.port, &found, err) != RC_OK)
-		return err->status = err->status == RC_CONNECT_FAILED ? RC_STORAGE_UNREACHABLE : err->status;
+	{
+		if (err->status == RC_CONNECT_FAILED)
+			err->status = RC_STORAGE_UNREACHABLE;
+		return err->status;
+	}
 	for (int i = 0; i < found.n; i++)
 	{
 		char		text[INET6_ADDRSTRLEN];
@@ -321,9 +342,9 @@ begin_http_call(rc_transfer *transfer, const rc_buf *url, const rc_buf *addresse
 		.headers = rc_buf_bytes(&exchange->headers),.has_body = exchange->has_body,.body_size = exchange->body_size,
 		.expected = transfer->len - transfer->received,.callbacks = &callbacks,.ctx = transfer
 	};
+	bool		is_incomplete = exchange->target.failed || exchange->headers.failed || exchange->text.failed;
 
-	if (url->failed || addresses->failed || exchange->target.failed || exchange->headers.failed ||
-		exchange->text.failed)
+	if (url->failed || addresses->failed || is_incomplete)
 		return rc_no_memory(err);
 	if (storage->http == NULL &&
 		storage->config.http->open(storage->client, &storage->config, &storage->http, err) != RC_OK)
@@ -443,6 +464,10 @@ rc_status_from_http_code(int code)
 		case 504:
 			return RC_STORAGE_BUSY;
 		default:
-			return code >= 500 ? RC_STORAGE_FAILED : code >= 400 ? RC_FILE_UNREADABLE : RC_STORAGE_PROTOCOL;
+			if (code >= 500)
+				return RC_STORAGE_FAILED;
+			if (code >= 400)
+				return RC_FILE_UNREADABLE;
+			return RC_STORAGE_PROTOCOL;
 	}
 }

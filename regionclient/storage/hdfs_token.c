@@ -17,7 +17,7 @@ append_base64(rc_buf *out, rc_bytes bytes)
 
 	for (size_t at = 0; at < bytes.len; at += 3)
 	{
-		size_t		n = bytes.len - at < 3 ? bytes.len - at : 3;
+		size_t		n = rc_min(bytes.len - at, 3);
 		uint32_t	group = 0;
 		char		text[4];
 

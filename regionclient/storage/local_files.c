@@ -27,9 +27,12 @@
 static rc_status
 file_error_from_errno(rc_error *err)
 {
-	rc_status	status = errno == ENOENT || errno == ENOTDIR || errno == ESTALE ? RC_FILE_MISSING :
-		errno == EACCES ? RC_FILE_FORBIDDEN : RC_FILE_UNREADABLE;
+	rc_status	status = RC_FILE_UNREADABLE;
 
+	if (errno == ENOENT || errno == ENOTDIR || errno == ESTALE)
+		status = RC_FILE_MISSING;
+	else if (errno == EACCES)
+		status = RC_FILE_FORBIDDEN;
 	return rc_error_set(err, status, "%s", strerror(errno));
 }
 
@@ -50,15 +53,17 @@ set_file_status(rc_file *file, const struct stat *about)
 {
 	struct timespec now;
 	int64_t		age;
+	uint32_t	salt = 0;
 
 	clock_gettime(CLOCK_REALTIME, &now);
 	age = timespec_to_ms(now) - timespec_to_ms(about->st_ctim);
 	file->status.size = (uint64_t) about->st_size;
 	file->status.modified = timespec_to_ms(about->st_mtim);
+	if (age >= 0 && age < FILE_TIMESTAMP_GRANULARITY_MS)
+		salt = rc_client_random(file->storage->client) | 1;
 	snprintf(file->status.version, sizeof(file->status.version), "%llu %lld %lld.%ld %u",
 			 (unsigned long long) about->st_ino,
-			 (long long) about->st_size, (long long) about->st_ctim.tv_sec, about->st_ctim.tv_nsec,
-			 age >= 0 && age < FILE_TIMESTAMP_GRANULARITY_MS ? rc_client_random(file->storage->client) | 1 : 0);
+			 (long long) about->st_size, (long long) about->st_ctim.tv_sec, about->st_ctim.tv_nsec, salt);
 }
 
 void
@@ -81,8 +86,10 @@ open_file(rc_file *file, rc_error *err)
 	int			fd;
 
 	rc_local_close(file);
-	file->handle = host->file_open != NULL ? host->file_open(host->ctx, file->name, OPEN_FLAGS_FOR_READING, &fd) :
-		(fd = open(file->name, OPEN_FLAGS_FOR_READING));
+	if (host->file_open != NULL)
+		file->handle = host->file_open(host->ctx, file->name, OPEN_FLAGS_FOR_READING, &fd);
+	else
+		file->handle = fd = open(file->name, OPEN_FLAGS_FOR_READING);
 	if (file->handle < 0)
 		return file_error_from_errno(err);
 	if (fstat(fd, &about) != 0 || !S_ISREG(about.st_mode))
@@ -107,14 +114,18 @@ read_file(rc_transfer *transfer, rc_error *err)
 		uint8_t    *to = transfer->to + transfer->received;
 		size_t		len = transfer->len - transfer->received;
 		uint64_t	offset = transfer->offset + transfer->received;
-		ssize_t		n = host->file_read != NULL ? host->file_read(host->ctx, file->handle, to, len, offset) :
-			pread(file->handle, to, len, (off_t) offset);
+		ssize_t		n;
 
+		if (host->file_read != NULL)
+			n = host->file_read(host->ctx, file->handle, to, len, offset);
+		else
+			n = pread(file->handle, to, len, (off_t) offset);
 		if (n == 0)
 			return transfer->may_be_short ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
 		if (n < 0 && errno != EINTR)
 			return file_error_from_errno(err);
-		transfer->received += n > 0 ? (size_t) n : 0;
+		if (n > 0)
+			transfer->received += (size_t) n;
 	}
 	return RC_OK;
 }
@@ -132,7 +143,11 @@ add_entry_to_listing(rc_listing *listing, DIR *directory, const char *name, rc_e
 	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
 		return RC_OK;
 	if (fstatat(fd, name, &about, 0) != 0)
-		return errno == ENOENT || errno == ELOOP ? RC_OK : file_error_from_errno(err);
+	{
+		if (errno == ENOENT || errno == ELOOP)
+			return RC_OK;
+		return file_error_from_errno(err);
+	}
 	if (S_ISREG(about.st_mode) || S_ISDIR(about.st_mode))
 		rc_listing_add(listing, rc_bytes_cstr(name),
 					   (rc_file_entry) {NULL, S_ISDIR(about.st_mode), (uint64_t) about.st_size,
@@ -204,17 +219,25 @@ write_file(rc_transfer *transfer, rc_error *err)
 		return rc_no_memory(err);
 	temporary = (const char *) transfer->cursor.data;
 	if (transfer->phase == RC_WRITE_CLEANS_UP)
-		return unlink(temporary) == 0 || errno == ENOENT ? RC_OK : file_error_from_errno(err);
+	{
+		if (unlink(temporary) == 0 || errno == ENOENT)
+			return RC_OK;
+		return file_error_from_errno(err);
+	}
 	if (begins)
 		make_parent_directories((char *) transfer->cursor.data);
 	if ((fd = open(temporary, O_WRONLY | O_CLOEXEC | (begins ? O_CREAT | O_EXCL : 0), 0666)) < 0)
 		return file_error_from_errno(err);
-	status = begins && file->mode != 0 && fchmod(fd, file->mode) != 0 ? file_error_from_errno(err) :
-		write_next_chunk(transfer, fd, err);
+	if (begins && file->mode != 0 && fchmod(fd, file->mode) != 0)
+		status = file_error_from_errno(err);
+	else
+		status = write_next_chunk(transfer, fd, err);
 	if (close(fd) != 0 && (status == RC_OK || status == RC_INTERRUPTED))
 		return file_error_from_errno(err);
 	rc_local_close(file);
-	return status != RC_OK || rename(temporary, file->name) == 0 ? status : file_error_from_errno(err);
+	if (status == RC_OK && rename(temporary, file->name) != 0)
+		return file_error_from_errno(err);
+	return status;
 }
 
 rc_status
@@ -231,10 +254,13 @@ rc_local_run_transfer(rc_transfer *transfer, rc_error *err)
 		case RC_FILE_WRITE:
 			return write_file(transfer, err);
 		case RC_FILE_MAKE_DIRECTORY:
-			return mkdir(transfer->file->name, 0700) == 0 && chmod(transfer->file->name, transfer->file->mode) == 0 ?
-				RC_OK : file_error_from_errno(err);
+			if (mkdir(transfer->file->name, 0700) != 0 || chmod(transfer->file->name, transfer->file->mode) != 0)
+				return file_error_from_errno(err);
+			return RC_OK;
 		default:
 			rc_local_close(transfer->file);
-			return remove(transfer->file->name) == 0 || errno == ENOENT ? RC_OK : file_error_from_errno(err);
+			if (remove(transfer->file->name) == 0 || errno == ENOENT)
+				return RC_OK;
+			return file_error_from_errno(err);
 	}
 }

@@ -32,8 +32,7 @@ aws_region_of(const rc_storage *storage)
 static uint64_t
 upload_part_size(const rc_transfer *transfer)
 {
-	return transfer->size / MAX_PARTS_PER_UPLOAD < UPLOAD_PART_BYTES ? UPLOAD_PART_BYTES :
-		transfer->size / MAX_PARTS_PER_UPLOAD + 1;
+	return rc_max(UPLOAD_PART_BYTES, transfer->size / MAX_PARTS_PER_UPLOAD + 1);
 }
 
 /* Appends the key prefix of the objects in a directory. */
@@ -55,14 +54,14 @@ set_request_host_and_path(rc_transfer *transfer, const char *path)
 	const rc_storage *storage = transfer->file->storage;
 	rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	bucket = storage->url.bucket;
-	bool		in_host = storage->config.endpoint != NULL ? storage->config.bucket_in_host :
-		strspn((const char *) bucket.data, "abcdefghijklmnopqrstuvwxyz0123456789-") >= bucket.len;
+	bool		in_host;
 	const char *rest;
 
 	if (storage->config.endpoint != NULL)
 	{
 		rc_origin	endpoint;
 
+		in_host = storage->config.bucket_in_host;
 		rc_url_parse_origin(storage->config.endpoint, &endpoint, &rest);
 		exchange->origin = endpoint;
 		if (in_host)
@@ -71,14 +70,22 @@ set_request_host_and_path(rc_transfer *transfer, const char *path)
 	}
 	else
 	{
+		const char *region = aws_region_of(storage);
+		const char *suffix = strncmp(region, "cn-", 3) == 0 ? ".cn" : "";
+
+		in_host = strspn((const char *) bucket.data, "abcdefghijklmnopqrstuvwxyz0123456789-") >= bucket.len;
 		exchange->origin = (rc_origin) {.port = 443,.tls = true};
-		snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s%ss3.%s.amazonaws.com%s",
-				 in_host ? (int) bucket.len : 0, (const char *) bucket.data, in_host ? "." : "", aws_region_of(storage),
-				 strncmp(aws_region_of(storage), "cn-", 3) == 0 ? ".cn" : "");
+		if (in_host)
+			snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s.s3.%s.amazonaws.com%s",
+					 RC_TEXT(bucket), region, suffix);
+		else
+			snprintf(exchange->origin.host, sizeof(exchange->origin.host), "s3.%s.amazonaws.com%s", region, suffix);
 	}
 	if (!in_host)
 		rc_text_append(&exchange->target, "/%.*s", RC_TEXT(bucket));
-	rc_url_append_encoded(&exchange->target, rc_bytes_cstr(in_host && path[0] == '\0' ? "/" : path), true);
+	else if (path[0] == '\0')
+		path = "/";
+	rc_url_append_encoded(&exchange->target, rc_bytes_cstr(path), true);
 }
 
 /* Adds the Range header.  A stat reads the first byte, because a failed HEAD has no body that gives the reason. */
@@ -97,10 +104,16 @@ build_list_page_request(rc_transfer *transfer)
 {
 	rc_exchange *exchange = &transfer->exchange;
 
-	rc_text_append(&exchange->target, "?%s", transfer->cursor.len > 0 ? "continuation-token=" : "");
-	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->cursor), false);
-	rc_text_append(&exchange->target, "%s%sencoding-type=url&list-type=2&prefix=", transfer->cursor.len > 0 ? "&" : "",
-				   transfer->listing.is_flat ? "" : "delimiter=%2F&");
+	rc_text_append(&exchange->target, "?");
+	if (transfer->cursor.len > 0)
+	{
+		rc_text_append(&exchange->target, "continuation-token=");
+		rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->cursor), false);
+		rc_text_append(&exchange->target, "&");
+	}
+	if (!transfer->listing.is_flat)
+		rc_text_append(&exchange->target, "%s", "delimiter=%2F&");
+	rc_text_append(&exchange->target, "encoding-type=url&list-type=2&prefix=");
 	rc_buf_reset(&transfer->parts);
 	append_directory_key_prefix(&transfer->parts, transfer->file);
 	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->parts), false);
@@ -119,13 +132,16 @@ build_upload_request(rc_transfer *transfer)
 	uint64_t	left = transfer->size - transfer->written;
 
 	exchange->has_body = transfer->phase != RC_WRITE_CLEANS_UP;
-	exchange->method = !exchange->has_body ? "DELETE" :
-		transfer->size <= UPLOAD_PART_BYTES || transfer->phase == RC_WRITE_SENDS ? "PUT" : "POST";
-	if (strcmp(exchange->method, "PUT") == 0)
+	if (!exchange->has_body)
+		exchange->method = "DELETE";
+	else if (transfer->size <= UPLOAD_PART_BYTES || transfer->phase == RC_WRITE_SENDS)
 	{
+		exchange->method = "PUT";
 		exchange->body_offset = transfer->written;
-		exchange->body_size = left < upload_part_size(transfer) ? left : upload_part_size(transfer);
+		exchange->body_size = rc_min(left, upload_part_size(transfer));
 	}
+	else
+		exchange->method = "POST";
 	if (transfer->phase == RC_WRITE_BEGINS)
 	{
 		rc_text_append(&exchange->target, "%s", transfer->size <= UPLOAD_PART_BYTES ? "" : "?uploads=");
@@ -206,9 +222,10 @@ check_s3_response_headers(rc_transfer *transfer, rc_error *err)
 {
 	const rc_exchange *exchange = &transfer->exchange;
 	bool		whole = exchange->code != 206;
+	uint64_t	start = whole ? 0 : exchange->range_start;
 	uint64_t	size = whole ? exchange->length : exchange->range_total;
 
-	if ((whole ? 0 : exchange->range_start) != transfer->offset + transfer->received)
+	if (start != transfer->offset + transfer->received)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server sends other bytes than were requested");
 	if (size == RC_SIZE_UNKNOWN)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server does not tell the size of the object");
@@ -222,8 +239,9 @@ finish_object_read(rc_transfer *transfer, rc_error *err)
 		return RC_OK;
 	if (transfer->offset + transfer->received >= transfer->file->status.size)
 		return transfer->may_be_short ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
-	return transfer->received > transfer->exchange.bytes_before ? RC_AGAIN :
-		rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
+	if (transfer->received > transfer->exchange.bytes_before)
+		return RC_AGAIN;
+	return rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
 }
 
 /* Handles HTTP 416: the range starts at or after the object's end.  If it starts at 0, the object is empty. */
@@ -257,7 +275,9 @@ status_of_s3_error_code(rc_bytes name, int code)
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 		if (rc_bytes_equal(name, rc_bytes_cstr(known[i].name)))
 			return known[i].status;
-	return code / 100 == 2 ? RC_STORAGE_FAILED : rc_status_from_http_code(code);
+	if (code / 100 == 2)
+		return RC_STORAGE_FAILED;
+	return rc_status_from_http_code(code);
 }
 
 /*
@@ -302,6 +322,7 @@ convert_s3_error_response(rc_transfer *transfer, rc_error *err)
 	rc_bytes	error;
 	rc_bytes	message;
 	rc_status	status;
+	bool		may_retry;
 
 	if (rc_xml_find(rc_buf_bytes(&exchange->body), "Error", &error) && rc_xml_find(error, "Code", &name))
 		rc_text_append_bytes(&words, name);
@@ -314,7 +335,11 @@ convert_s3_error_response(rc_transfer *transfer, rc_error *err)
 		rc_xml_decode_text(message, &words);
 	}
 	status = status_of_s3_error_code(name, exchange->code);
-	if (status == RC_STORAGE_LOGIN ? retry_with_new_keys(transfer, name) : restart_after_no_such_upload(transfer, name))
+	if (status == RC_STORAGE_LOGIN)
+		may_retry = retry_with_new_keys(transfer, name);
+	else
+		may_retry = restart_after_no_such_upload(transfer, name);
+	if (may_retry)
 		status = RC_STORAGE_FAILED;
 	return rc_exchange_error(transfer, status, &words, err);
 }
@@ -329,8 +354,11 @@ advance_upload_after_response(rc_transfer *transfer, rc_error *err)
 		return RC_OK;
 	/* The completion of an upload can fail after the server has sent the code 200. */
 	if (transfer->phase == RC_WRITE_PUBLISHES)
-		return rc_xml_find(body, "CompleteMultipartUploadResult", &body) ?
-			RC_OK : convert_s3_error_response(transfer, err);
+	{
+		if (rc_xml_find(body, "CompleteMultipartUploadResult", &body))
+			return RC_OK;
+		return convert_s3_error_response(transfer, err);
+	}
 	if (transfer->phase == RC_WRITE_BEGINS)
 	{
 		if (!rc_xml_find(body, "InitiateMultipartUploadResult", &body) || !rc_xml_find(body, "UploadId", &body) ||

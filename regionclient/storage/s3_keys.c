@@ -25,6 +25,19 @@ trim_blanks(const uint8_t *from, const uint8_t *to)
 	return rc_bytes_of(from, (size_t) (to - from));
 }
 
+/* Returns the key that a setting of the credentials file gives, or NULL. */
+static rc_buf *
+key_of_setting(rc_s3_keys *keys, rc_bytes name)
+{
+	if (rc_bytes_is_any_case(name, "aws_access_key_id"))
+		return &keys->id;
+	if (rc_bytes_is_any_case(name, "aws_secret_access_key"))
+		return &keys->secret;
+	if (rc_bytes_is_any_case(name, "aws_session_token"))
+		return &keys->session;
+	return NULL;
+}
+
 /*
  * Parses a "name = value" line.  Keys go into headers, so they must be printable and without blanks; a comment may
  * follow.
@@ -34,9 +47,7 @@ parse_credentials_line(rc_s3_keys *keys, rc_bytes line)
 {
 	const uint8_t *sign = memchr(line.data, '=', line.len);
 	rc_bytes	name = trim_blanks(line.data, sign != NULL ? sign : line.data);
-	rc_buf	   *key = rc_bytes_is_any_case(name, "aws_access_key_id") ? &keys->id :
-		rc_bytes_is_any_case(name, "aws_secret_access_key") ? &keys->secret :
-		rc_bytes_is_any_case(name, "aws_session_token") ? &keys->session : NULL;
+	rc_buf	   *key = key_of_setting(keys, name);
 	rc_bytes	value;
 	rc_bytes	rest;
 	size_t		len = 0;
@@ -77,16 +88,21 @@ bool
 rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile)
 {
 	const uint8_t *end = text.data + text.len;
-	const uint8_t *at = text.len >= 3 && memcmp(text.data, "\xEF\xBB\xBF", 3) == 0 ? text.data + 3 : text.data;
+	const uint8_t *at = text.data;
 	bool		inside = false;
 
 	rc_s3_keys_free(keys);
+	/* Skip a byte order mark. */
+	if (text.len >= 3 && memcmp(text.data, "\xEF\xBB\xBF", 3) == 0)
+		at += 3;
 	while (at < end)
 	{
 		const uint8_t *line_end = memchr(at, '\n', (size_t) (end - at));
 		rc_bytes	line = trim_blanks(at, line_end != NULL ? line_end : end);
-		const uint8_t *bracket = line.len > 0 && line.data[0] == '[' ? memchr(line.data, ']', line.len) : NULL;
+		const uint8_t *bracket = NULL;
 
+		if (line.len > 0 && line.data[0] == '[')
+			bracket = memchr(line.data, ']', line.len);
 		if (bracket != NULL)
 			inside = is_section_of_profile(trim_blanks(line.data + 1, bracket), profile);
 		else if (inside && !parse_credentials_line(keys, line))

@@ -52,12 +52,14 @@ rc_s3_parse_credential_process_json(rc_s3_keys *keys, rc_bytes answer, int64_t n
 {
 	rc_bytes	value;
 	int64_t		expires = INT64_MAX;
+	bool		are_well_formed;
 
 	if (!find_json_member(answer, "Version", &value) || !rc_bytes_equal(value, rc_bytes_cstr("1")))
 		return "no JSON object with \"Version\": 1";
-	if (!copy_key_from_json(answer, "AccessKeyId", &keys->id) ||
-		!copy_key_from_json(answer, "SecretAccessKey", &keys->secret) ||
-		!copy_key_from_json(answer, "SessionToken", &keys->session) || keys->id.len == 0 || keys->secret.len == 0)
+	are_well_formed = copy_key_from_json(answer, "AccessKeyId", &keys->id) &&
+		copy_key_from_json(answer, "SecretAccessKey", &keys->secret) &&
+		copy_key_from_json(answer, "SessionToken", &keys->session);
+	if (!are_well_formed || keys->id.len == 0 || keys->secret.len == 0)
 		return "no valid AccessKeyId, SecretAccessKey or SessionToken";
 	if (find_json_member(answer, "Expiration", &value) &&
 		(value.len < 2 || !rc_listing_parse_iso_time(rc_bytes_of(value.data + 1, value.len - 2), &expires)))

@@ -136,8 +136,10 @@ rc_s3_sign(rc_exchange *exchange, const rc_s3_keys *keys, const char *region, in
 
 	strftime(s.time, sizeof(s.time), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &parts));
 	snprintf(s.scope, sizeof(s.scope), "%.8s/%s/s3/aws4_request", s.time, region);
-	s.content = exchange->body_size > exchange->text.len ? "UNSIGNED-PAYLOAD" :
-		SHA256Data(exchange->text.data, exchange->text.len, content);
+	if (exchange->body_size > exchange->text.len)
+		s.content = "UNSIGNED-PAYLOAD";
+	else
+		s.content = SHA256Data(exchange->text.data, exchange->text.len, content);
 	rc_exchange_add_header(exchange, "x-amz-content-sha256", s.content);
 	rc_exchange_add_header(exchange, "x-amz-date", s.time);
 	if (keys->session.len > 0)

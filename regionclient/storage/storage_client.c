@@ -78,7 +78,9 @@ rc_storage_next_tick(const rc_client *client)
 {
 	const rc_storage *storage = client->storage;
 
-	return storage != NULL && storage->http != NULL ? storage->config.http->next_tick(storage->http) : INT64_MAX;
+	if (storage == NULL || storage->http == NULL)
+		return INT64_MAX;
+	return storage->config.http->next_tick(storage->http);
 }
 
 int64_t
@@ -86,12 +88,16 @@ rc_storage_idle_since(const rc_client *client)
 {
 	const rc_storage *storage = client->storage;
 
+	if (storage == NULL || storage->http == NULL || storage->requests != 0)
+		return INT64_MAX;
+
 	/*
 	 * Report no idle time while the client handles events: these may point to the HTTP connections, which must then
 	 * stay open.
 	 */
-	return storage != NULL && storage->http != NULL && storage->requests == 0 && !client->pumping ?
-		storage->idle_since : INT64_MAX;
+	if (client->pumping)
+		return INT64_MAX;
+	return storage->idle_since;
 }
 
 bool

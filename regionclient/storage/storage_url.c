@@ -41,8 +41,10 @@ parse_authority(const char **text, rc_origin *origin)
 
 	if (memchr(*text, '@', strcspn(*text, "/")) != NULL)
 		return "A URL must not contain a user name or password.";
-	if (len == 0 || len >= sizeof(origin->host) ||
-		(in_brackets && ((*text)[len] != ']' || memchr(*text, ':', len) == NULL)))
+	if (len == 0 || len >= sizeof(origin->host))
+		return "A host name is missing or malformed.";
+	/* Brackets must be closed, and hold an IPv6 address. */
+	if (in_brackets && ((*text)[len] != ']' || memchr(*text, ':', len) == NULL))
 		return "A host name is missing or malformed.";
 	memcpy(origin->host, *text, len);
 	origin->host[len] = '\0';
@@ -68,7 +70,9 @@ rc_url_parse_origin(const char *text, rc_origin *origin, const char **rest)
 	if (!origin->tls && !skip_prefix(rest, "http://"))
 		return "The URL does not begin with \"http://\" or \"https://\".";
 	reason = parse_authority(rest, origin);
-	return reason == NULL && **rest != '\0' && **rest != '/' ? "A host name is missing or malformed." : reason;
+	if (reason == NULL && **rest != '\0' && **rest != '/')
+		return "A host name is missing or malformed.";
+	return reason;
 }
 
 static const char *
@@ -84,7 +88,9 @@ parse_namenodes(const char **text, bool tls, rc_storage_url *url)
 		url->origins[url->norigins] = (rc_origin) {.port = tls ? SWEBHDFS_PORT : WEBHDFS_PORT,.tls = tls};
 		reason = parse_authority(text, &url->origins[url->norigins++]);
 	} while (reason == NULL && skip_prefix(text, ","));
-	return reason == NULL && **text != '\0' && **text != '/' ? "A host name is missing or malformed." : reason;
+	if (reason == NULL && **text != '\0' && **text != '/')
+		return "A host name is missing or malformed.";
+	return reason;
 }
 
 static const char *
@@ -138,7 +144,9 @@ rc_url_parse_storage(const char *text, rc_storage_url *url)
 	url->path = rc_bytes_cstr(text);
 	while (url->path.len > 0 && text[url->path.len - 1] == '/')
 		url->path.len--;
-	return reason == NULL && url->kind != RC_STORAGE_LOCAL ? check_remote_path(url->path) : reason;
+	if (reason == NULL && url->kind != RC_STORAGE_LOCAL)
+		return check_remote_path(url->path);
+	return reason;
 }
 
 const char *
@@ -160,7 +168,9 @@ rc_storage_check_endpoint(const char *url, bool *tls)
 	const char *reason = rc_url_parse_origin(url, &origin, &rest);
 
 	*tls = origin.tls;
-	return reason == NULL && rest[0] != '\0' && rest[1] != '\0' ? "The URL must not have a path." : reason;
+	if (reason == NULL && rest[0] != '\0' && rest[1] != '\0')
+		return "The URL must not have a path.";
+	return reason;
 }
 
 /* ----- writing ----- */

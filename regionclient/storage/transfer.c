@@ -56,10 +56,14 @@ prefix_error_with_file_name(const rc_transfer *transfer, rc_error *err)
 	};
 	const char *name = transfer->file->name;
 	size_t		len = strlen(name);
-	const char *cut = len > sizeof(err->message) / 2 ? "..." : "";
+	const char *cut = "";
 
 	/* Keep the end of a long name, which is the most informative part, and leave space for the reason. */
-	name += cut[0] != '\0' ? len - sizeof(err->message) / 2 : 0;
+	if (len > sizeof(err->message) / 2)
+	{
+		cut = "...";
+		name += len - sizeof(err->message) / 2;
+	}
 	if (err->status == RC_FILE_DAMAGED)
 		rc_error_set(err, err->status, "file \"%s%s\" is damaged: %s", cut, name, err->message);
 	else if (err->status >= RC_FILE_MISSING && err->status <= RC_STORAGE_LOGIN)
@@ -103,7 +107,7 @@ rc_transfer_record_progress(rc_transfer *transfer)
 static int
 max_attempts_before_backoff(const rc_storage *storage)
 {
-	return storage->url.norigins > 2 ? (int) storage->url.norigins : 2;
+	return (int) rc_max(storage->url.norigins, 2);
 }
 
 static int64_t
@@ -123,9 +127,21 @@ should_stop_retrying(const rc_transfer *transfer, int64_t now)
 
 	if (transfer->server_failures >= MAX_SERVER_ERRORS_IN_A_ROW)
 		return true;
-	return transfer->awaited && !storage->server_responded && transfer->error.status == RC_STORAGE_UNREACHABLE &&
-		transfer->failures >= max_attempts_before_backoff(storage) &&
+	if (!transfer->awaited || storage->server_responded || transfer->error.status != RC_STORAGE_UNREACHABLE)
+		return false;
+	return transfer->failures >= max_attempts_before_backoff(storage) &&
 		now - transfer->progress_at >= storage->client->config.connect_timeout;
+}
+
+/* Returns the delay before a retry, after this many earlier delays.  A negative number means an immediate attempt. */
+static int64_t
+retry_delay_ms(int pauses)
+{
+	if (pauses < 0)
+		return 0;
+	if (pauses > 5)
+		return MAX_RETRY_DELAY_MS;
+	return earlier_time(MIN_RETRY_DELAY_MS << pauses, MAX_RETRY_DELAY_MS);
 }
 
 /* Handles the failure in transfer->error: schedules a retry, or ends the transfer. */
@@ -137,8 +153,7 @@ retry_or_fail(rc_transfer *transfer, int64_t now)
 	bool		is_transient = status == RC_STORAGE_UNREACHABLE || status == RC_STORAGE_BUSY ||
 		status == RC_STORAGE_FAILED;
 	int			pauses = ++transfer->failures - max_attempts_before_backoff(storage);
-	int64_t		pause = pauses < 0 ? 0 :
-		pauses > 5 ? MAX_RETRY_DELAY_MS : earlier_time(MIN_RETRY_DELAY_MS << pauses, MAX_RETRY_DELAY_MS);
+	int64_t		pause = retry_delay_ms(pauses);
 
 	transfer->server_failures += status == RC_STORAGE_FAILED;
 	if (!(is_transient || (status == RC_NO_DESCRIPTORS && !transfer->awaited)) || should_stop_retrying(transfer, now))
@@ -204,7 +219,9 @@ rc_transfer_finish_list_page(rc_transfer *transfer, bool well_formed, rc_error *
 	transfer->listed = entries;
 	transfer->cursor.len = 0;
 	rc_text_append_bytes(&transfer->cursor, rc_buf_bytes(next));
-	return next->len > 0 && !(transfer->listing.is_flat && entries > 0) ? RC_AGAIN : RC_OK;
+	if (next->len > 0 && !(transfer->listing.is_flat && entries > 0))
+		return RC_AGAIN;
+	return RC_OK;
 }
 
 static bool
@@ -220,7 +237,9 @@ may_send_request_now(const rc_transfer *transfer, int64_t now)
 static int64_t
 response_deadline(const rc_transfer *transfer)
 {
-	return transfer->awaited ? transfer->heard_at + storage_of(transfer)->client->config.rpc_timeout : INT64_MAX;
+	if (!transfer->awaited)
+		return INT64_MAX;
+	return transfer->heard_at + storage_of(transfer)->client->config.rpc_timeout;
 }
 
 static void
