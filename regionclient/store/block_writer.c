@@ -112,10 +112,14 @@ append_gzip_compressed(rc_block_writer *blocks, rc_bytes plain)
 static bool
 append_compressed_chunk(rc_block_writer *blocks, const char *plain, size_t len)
 {
-	size_t		size = blocks->codec == CODEC_LZ4 ? (size_t) LZ4_compressBound((int) len) :
-		snappy_max_compressed_length(len);
-	uint8_t    *to = rc_buf_reserve(&blocks->ready, CHUNK_HEADER_SIZE + size);
+	size_t		size;
+	uint8_t    *to;
 
+	if (blocks->codec == CODEC_LZ4)
+		size = (size_t) LZ4_compressBound((int) len);
+	else
+		size = snappy_max_compressed_length(len);
+	to = rc_buf_reserve(&blocks->ready, CHUNK_HEADER_SIZE + size);
 	if (to == NULL)
 		return false;
 	if (blocks->codec == CODEC_LZ4)

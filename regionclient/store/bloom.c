@@ -117,7 +117,10 @@ rc_bloom_test_row(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
 	{
 		size_t		middle = (low + high) / 2;
 
-		*(rc_bytes_compare(entries[middle].row, row) <= 0 ? &low : &high) = middle;
+		if (rc_bytes_compare(entries[middle].row, row) <= 0)
+			low = middle;
+		else
+			high = middle;
 	}
 	if (rc_bytes_compare(row, entries[low].row) < 0)
 		*may_have = false;

@@ -51,8 +51,9 @@ block_is_at_expected_offset(const rc_hfile *file, int64_t previous)
 
 	if (!file->snapshot->remote || block->data.len == 0)
 		return true;
-	return previous >= 0 ? block->previous == previous :
-		block->previous < (int64_t) block->offset && (block->previous < 0) == (block->offset == 0);
+	if (previous >= 0)
+		return block->previous == previous;
+	return block->previous < (int64_t) block->offset && (block->previous < 0) == (block->offset == 0);
 }
 
 /* Loads the first data block at or after `offset`.  file->rest is empty if there is none. */
@@ -130,6 +131,13 @@ parse_cell_through_value(rc_bytes rest, rc_bytes row, rc_bytes family, rc_cell *
 	return rc_cell_type_fits(cell->type, true) ? size : 0;
 }
 
+static inline rc_status
+protected_cells_error(const rc_hfile *file, const char *protection, rc_error *err)
+{
+	return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has cells with %s, which only HBase checks",
+						file->path, protection);
+}
+
 /* Acts on a cell's tags: applies a TTL, notes a MOB reference, and rejects ACLs and visibility labels. */
 static rc_status
 apply_cell_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
@@ -149,9 +157,10 @@ apply_cell_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expire
 			file->has_references = true;
 			file->is_simple_row = false;
 		}
-		if (type == TAG_ACL || type == TAG_LABELS || type == TAG_LABEL_FORMAT || type == TAG_LABEL_TEXT)
-			return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has cells with %s, which only HBase checks",
-								file->path, type == TAG_ACL ? "permissions" : "visibility labels");
+		if (type == TAG_ACL)
+			return protected_cells_error(file, "permissions", err);
+		if (type == TAG_LABELS || type == TAG_LABEL_FORMAT || type == TAG_LABEL_TEXT)
+			return protected_cells_error(file, "visibility labels", err);
 		if (type == TAG_TTL && !has_ttl)
 			*expired = (int64_t) (cell->timestamp + rc_load_u64(tag.data + 1)) < file->snapshot->config.now;
 		has_ttl |= type == TAG_TTL;
@@ -169,7 +178,9 @@ consume_cell_tags(rc_hfile *file, const rc_cell *cell, bool *expired, rc_error *
 	if (size > rest.len)
 		return malformed_cell_error(file, err);
 	file->rest = rc_bytes_of(rest.data + size, rest.len - size);
-	return size > 2 ? apply_cell_tags(file, rc_bytes_of(rest.data + 2, size - 2), cell, expired, err) : RC_OK;
+	if (size > 2)
+		return apply_cell_tags(file, rc_bytes_of(rest.data + 2, size - 2), cell, expired, err);
+	return RC_OK;
 }
 
 /* Returns the size of the vlong at the start of `rest`, without decoding it: most rows never need its value. */
@@ -178,7 +189,11 @@ vlong_size(rc_bytes rest)
 {
 	int			first = rest.len > 0 ? (int8_t) rest.data[0] : 0;
 
-	return first >= -112 ? 1 : (size_t) ((first < -120 ? -119 : -111) - first);
+	if (first >= -112)
+		return 1;
+	if (first < -120)
+		return (size_t) (-119 - first);
+	return (size_t) (-111 - first);
 }
 
 uint64_t
@@ -187,9 +202,12 @@ rc_cursor_cell_sequence_id(const rc_hfile *file, const rc_cell *cell)
 	const uint8_t *at = cell->value.data + cell->value.len;
 	rc_reader	r;
 
-	if (file->facts.loaded_in_bulk || !file->facts.form.sequence)
-		return file->facts.loaded_in_bulk ? file->facts.sequence : 0;
-	at += file->facts.form.tags ? 2 + rc_load_u16(at) : 0;
+	if (file->facts.loaded_in_bulk)
+		return file->facts.sequence;
+	if (!file->facts.form.sequence)
+		return 0;
+	if (file->facts.form.tags)
+		at += 2 + rc_load_u16(at);
 	rc_reader_init(&r, rc_bytes_of(at, vlong_size(rc_bytes_of(at, 1))));
 	return (uint64_t) rc_reader_vlong(&r);
 }
@@ -276,14 +294,17 @@ rc_cursor_read_row(rc_hfile *file, rc_error *err)
 		if (file->rest.len == 0)
 		{
 			file->paused = file->stop_offset < file->facts.data_end;
-			return file->paused || rc_bytes_equal(key, file->facts.last_row) ?
-				RC_OK : rc_store_damaged_file_error(err, file->path, "it lacks its last row");
+			if (file->paused || rc_bytes_equal(key, file->facts.last_row))
+				return RC_OK;
+			return rc_store_damaged_file_error(err, file->path, "it lacks its last row");
 		}
 		if (!peek_row_key(file->rest, &row))
 			return malformed_cell_error(file, err);
 	} while (rc_bytes_equal(row, key));
 	file->key = row;
-	return rc_bytes_compare(key, row) < 0 ? RC_OK : malformed_cell_error(file, err);
+	if (rc_bytes_compare(key, row) >= 0)
+		return malformed_cell_error(file, err);
+	return RC_OK;
 }
 
 /* ----- seeking ----- */
@@ -291,7 +312,7 @@ rc_cursor_read_row(rc_hfile *file, rc_error *err)
 static bool
 is_before_range_start(const rc_hfile *file, const rc_range *range)
 {
-	return file->key.len > 0 && rc_bytes_compare(file->key, range->start) < (range->start_inclusive ? 0 : 1);
+	return file->key.len > 0 && rc_bytes_precede(file->key, range->start, !range->start_inclusive);
 }
 
 /* Finds the block in which the range begins.  *offset is data_end if the file has no row of the range. */
@@ -340,8 +361,10 @@ rc_cursor_prepare_seek(rc_hfile *file, const rc_range *range, bool onward, bool 
 	file->stop_offset = file->facts.data_end;
 	if (range->stop.len > 0 && rc_index_find_offset_after_row(file, range->stop, &file->stop_offset, err) != RC_OK)
 		return err->status;
-	rc_ahead_set_expected_range(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset,
-								file->stop_offset, eager);
+	/* The block that is already in memory need not be fetched. */
+	if (file->block.end != 0 && offset == file->block.offset)
+		offset = file->block.end;
+	rc_ahead_set_expected_range(file, offset, file->stop_offset, eager);
 	return RC_OK;
 }
 

@@ -124,7 +124,9 @@ read_timestamp(block_decoder *d, uint8_t flags)
 		time |= (uint64_t) bytes.data[i] << 8 * i;
 	if (flags & DIFF_FLAG_TIME_NEGATIVE)
 		time = -time;
-	return flags & DIFF_FLAG_TIME_IS_DELTA ? d->timestamp - time : time;
+	if (flags & DIFF_FLAG_TIME_IS_DELTA)
+		return d->timestamp - time;
+	return time;
 }
 
 /* Decodes a cell's lengths, key and value into `out`.  Returns false if it is malformed or out->failed. */
@@ -140,11 +142,17 @@ decode_next_cell(block_decoder *d, rc_buf *out)
 	size_t		left = (size_t) (d->in.end - d->in.at);
 	uint8_t    *key;
 
-	key_len += d->encoding == PREFIX ? common : 0;
-	if (common > d->key_len || common > key_len || key_len < KEY_FIXED ||
-		key_len > common + left + d->family.len + KEY_TIME_AND_TYPE_BYTES ||
-		(same_value ? value_len != d->value.len : value_len > left) ||
-		(key = rc_buf_reserve(out, RC_CELL_HEADER_SIZE + key_len + value_len)) == NULL)
+	if (d->encoding == PREFIX)
+		key_len += common;
+	/* The shared prefix must lie within both keys, and the rest of the key must be available. */
+	if (common > d->key_len || common > key_len)
+		return false;
+	if (key_len < KEY_FIXED || key_len > common + left + d->family.len + KEY_TIME_AND_TYPE_BYTES)
+		return false;
+	if (same_value ? value_len != d->value.len : value_len > left)
+		return false;
+	key = rc_buf_reserve(out, RC_CELL_HEADER_SIZE + key_len + value_len);
+	if (key == NULL)
 		return false;
 	rc_store_u64(key, key_len << 32 | value_len);
 	key += RC_CELL_HEADER_SIZE;
@@ -159,7 +167,9 @@ decode_next_cell(block_decoder *d, rc_buf *out)
 			return false;
 		d->timestamp = read_timestamp(d, flags);
 		rc_store_u64(key + key_len - KEY_TIME_AND_TYPE_BYTES, d->timestamp);
-		key[key_len - 1] = d->type = same & DIFF_FLAG_SAME_TYPE ? d->type : rc_reader_u8(&d->in);
+		if (!(same & DIFF_FLAG_SAME_TYPE))
+			d->type = rc_reader_u8(&d->in);
+		key[key_len - 1] = d->type;
 	}
 	if (!same_value)
 		d->value = rc_reader_bytes(&d->in, value_len);
@@ -183,9 +193,12 @@ read_compressed_tag(block_decoder *d)
 	}
 	else
 	{
-		slot = tag_dictionary->n < MAX_DICTIONARY_TAGS ? tag_dictionary->n++ : 0;
+		slot = 0;
+		if (tag_dictionary->n < MAX_DICTIONARY_TAGS)
+			slot = tag_dictionary->n++;
 		for (size_t i = 0; i < tag_dictionary->n; i++)
-			slot = tag_dictionary->used[i] < tag_dictionary->used[slot] ? i : slot;
+			if (tag_dictionary->used[i] < tag_dictionary->used[slot])
+				slot = i;
 		tag_dictionary->tags[slot] = rc_reader_delimited(&d->in);
 	}
 	tag_dictionary->used[slot] = ++tag_dictionary->uses;
@@ -282,5 +295,7 @@ rc_block_decode(rc_bytes block, rc_cell_optional_fields form, size_t limit, rc_b
 		return rc_no_memory(err);
 	if (out->len > limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "has a block that is too large");
-	return good ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "is damaged: a block does not decode");
+	if (!good)
+		return rc_error_set(err, RC_FILE_DAMAGED, "is damaged: a block does not decode");
+	return RC_OK;
 }

@@ -50,6 +50,19 @@ compute_encoded_region_name(rc_bytes table, const rc_storeregion *region, char *
 	return rc_bytes_cstr(MD5End(&md5, hash));
 }
 
+/* Returns the path, below HBase's root, of the directory that the search for the file has reached. */
+static const char *
+path_of_searched_directory(const rc_hfile *file)
+{
+	if (file->search.directory == RC_DIR_ARCHIVE)
+		return "archive/";
+	if (file->search.directory == RC_DIR_TEMPORARY)
+		return ".tmp/";
+	if (file->region == &file->snapshot->manifest->mob_region)
+		return "mobdir/";
+	return "";
+}
+
 rc_status
 rc_search_open_in_directory(rc_hfile *file, rc_error *err)
 {
@@ -60,12 +73,12 @@ rc_search_open_in_directory(rc_hfile *file, rc_error *err)
 	rc_bytes	table = listed->table.len > 0 ? listed->table : manifest->info.table;
 	const uint8_t *sign = memchr(table.data, memchr(table.data, '=', table.len) != NULL ? '=' : ':', table.len);
 	rc_bytes	name_space = sign != NULL ? rc_bytes_of(table.data, sign - table.data) : rc_bytes_cstr("default");
-	rc_bytes	encoded = listed->region.len > 0 ? listed->region :
-		compute_encoded_region_name(table, file->region, hash);
-	const char *directory = file->search.directory == RC_DIR_ARCHIVE ? "archive/" :
-		file->search.directory == RC_DIR_TEMPORARY ? ".tmp/" : file->region == &manifest->mob_region ? "mobdir/" : "";
+	rc_bytes	encoded = listed->region;
+	const char *directory = path_of_searched_directory(file);
 	rc_file    *handle;
 
+	if (encoded.len == 0)
+		encoded = compute_encoded_region_name(table, file->region, hash);
 	if (sign != NULL)
 		table = rc_bytes_of(sign + 1, table.len - name_space.len - 1);
 	if (snprintf(path, sizeof(path), "%sdata/%.*s/%.*s/%.*s/%.*s/%.*s", directory, RC_TEXT(name_space),

@@ -39,6 +39,7 @@ rc_status
 rc_hfile_read_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_error *err)
 {
 	uint8_t    *to;
+	rc_status	status;
 
 	if (offset > file->facts.size || len > file->facts.size - offset)
 		return rc_store_damaged_file_error(err, file->path, "it ends before one of its parts");
@@ -46,8 +47,13 @@ rc_hfile_read_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if ((to = rc_buf_reserve(out, len)) == NULL)
 		return rc_no_memory(err);
-	if (len > 0 && (file->snapshot->remote ? rc_ahead_read(file, offset, len, to, err) :
-					read_local_file_bytes(file, offset, len, to, err)) != RC_OK)
+	if (len == 0)
+		return RC_OK;
+	if (file->snapshot->remote)
+		status = rc_ahead_read(file, offset, len, to, err);
+	else
+		status = read_local_file_bytes(file, offset, len, to, err);
+	if (status != RC_OK)
 		return err->status;
 	out->len += len;
 	file->stats->bytes += len;
@@ -72,12 +78,17 @@ checksums_match(const rc_hfile *file, rc_bytes stored)
 	if (type > CHECKSUM_CRC32C || chunk == 0 || checked < BLOCK_HEADER_SIZE ||
 		stored.len != checked + (checked + chunk - 1) / chunk * 4)
 		return false;
-	for (uint64_t at = 0; at < checked && type != CHECKSUM_NONE; at += chunk)
+	if (type == CHECKSUM_NONE)
+		return true;
+	for (uint64_t at = 0; at < checked; at += chunk)
 	{
-		size_t		len = checked - at < chunk ? checked - at : chunk;
-		uint32_t	sum = type == CHECKSUM_CRC32C ? file->snapshot->config.crc32c(stored.data + at, len) :
-			(uint32_t) crc32(0, stored.data + at, (uInt) len);
+		size_t		len = rc_min(checked - at, chunk);
+		uint32_t	sum;
 
+		if (type == CHECKSUM_CRC32C)
+			sum = file->snapshot->config.crc32c(stored.data + at, len);
+		else
+			sum = (uint32_t) crc32(0, stored.data + at, (uInt) len);
 		if (sum != rc_load_u32(stored.data + checked + at / chunk * 4))
 			return false;
 	}
@@ -101,6 +112,7 @@ decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 {
 	const uint8_t *header = block->memory.data;
 	size_t		len = rc_load_u32(header + HEADER_PLAIN_SIZE_OFFSET);
+	bool		is_intact;
 
 	block->data = rc_bytes_of(header + BLOCK_HEADER_SIZE,
 							  rc_load_u32(header + HEADER_CHECKSUMMED_SIZE_OFFSET) - BLOCK_HEADER_SIZE);
@@ -109,8 +121,11 @@ decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if (file->facts.codec != CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
 		return rc_no_memory(err);
-	if (file->facts.codec == CODEC_NONE ? block->data.len != len :
-		!rc_decompress_hfile_block(file->facts.codec, block->data, file->scratch.data, len))
+	if (file->facts.codec == CODEC_NONE)
+		is_intact = block->data.len == len;
+	else
+		is_intact = rc_decompress_hfile_block(file->facts.codec, block->data, file->scratch.data, len);
+	if (!is_intact)
 		return rc_store_damaged_file_error(err, file->path,
 										   "the block at %" PRIu64 " does not decompress, or needs a dictionary",
 										   block->offset);
@@ -140,6 +155,7 @@ rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char *magic, rc_block
 	rc_buf	   *memory = &block->memory;
 	rc_status	status;
 	uint64_t	end;
+	bool		is_wanted_kind;
 
 	*block = (rc_block) {.memory = *memory,.offset = offset};
 	rc_buf_reset(memory);
@@ -156,8 +172,11 @@ rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char *magic, rc_block
 	end = offset + memory->len;
 	block->magic = rc_load_u64(memory->data);
 	block->previous = (int64_t) rc_load_u64(memory->data + HEADER_PREVIOUS_BLOCK_OFFSET);
-	if (magic != NULL ? block_has_magic(block, magic) :
-		block_has_magic(block, MAGIC_DATA) || block_has_magic(block, MAGIC_ENCODED_DATA))
+	if (magic != NULL)
+		is_wanted_kind = block_has_magic(block, magic);
+	else
+		is_wanted_kind = block_has_magic(block, MAGIC_DATA) || block_has_magic(block, MAGIC_ENCODED_DATA);
+	if (is_wanted_kind)
 		status = decompress_and_decode(file, block, err);
 	else if (magic != NULL || !has_no_cells(block))
 		status = rc_store_damaged_file_error(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);

@@ -25,10 +25,12 @@ parse_index_entry(const rc_hfile *file, rc_reader *r, size_t key_len, rc_buf *en
 	rc_index_entry entry = {.offset = rc_reader_u64(r)};
 
 	entry.size = rc_reader_u32(r);
-	if (!rc_row_of_cell_key(rc_reader_bytes(r, key_len != SIZE_MAX ? key_len : (size_t) rc_reader_vlong(r)),
-							&entry.row) ||
-		entry.offset >= file->facts.data_end ||
-		(last != NULL && (entry.offset <= last->offset || rc_bytes_compare(entry.row, last->row) < 0)))
+	if (key_len == SIZE_MAX)
+		key_len = (size_t) rc_reader_vlong(r);
+	if (!rc_row_of_cell_key(rc_reader_bytes(r, key_len), &entry.row) || entry.offset >= file->facts.data_end)
+		r->failed = true;
+	/* Entries must ascend by offset and by row. */
+	else if (last != NULL && (entry.offset <= last->offset || rc_bytes_compare(entry.row, last->row) < 0))
 		r->failed = true;
 	rc_buf_put(entries, &entry, sizeof(entry));
 }
@@ -75,9 +77,9 @@ parse_non_root_index_block(const rc_hfile *file, rc_cached_hfile_part *part)
 static rc_status
 load_index_block_at_depth(rc_hfile *file, uint64_t depth, const rc_index_entry *block, rc_error *err)
 {
-	return rc_hfile_get_parsed_block(file, block,
-									 depth + 1 == file->facts.nlevels ? MAGIC_LEAF_INDEX : MAGIC_INNER_INDEX,
-									 parse_non_root_index_block, &file->levels[depth], err);
+	const char *magic = depth + 1 == file->facts.nlevels ? MAGIC_LEAF_INDEX : MAGIC_INNER_INDEX;
+
+	return rc_hfile_get_parsed_block(file, block, magic, parse_non_root_index_block, &file->levels[depth], err);
 }
 
 /* Replaces *entry by the entry of the last leaf block below it.  That leaf follows all data blocks of the subtree. */
@@ -116,12 +118,16 @@ find_data_block_in_index(rc_hfile *file, const rc_bytes *row, bool last, uint64_
 		{
 			size_t		middle = (low + high) / 2;
 			rc_index_entry before = entries[middle - 1];
+			bool		is_in_upper_half;
 
 			if (row == NULL && find_last_leaf(file, depth, &before, err) != RC_OK)
 				return err->status;
 			/* A block whose index key equals the row may follow a block with the row's first cells. */
-			if (row != NULL ? rc_bytes_compare(entries[middle].row, *row) < (last ? 1 : 0) :
-				before.offset + before.size <= offset)
+			if (row != NULL)
+				is_in_upper_half = rc_bytes_precede(entries[middle].row, *row, last);
+			else
+				is_in_upper_half = before.offset + before.size <= offset;
+			if (is_in_upper_half)
 				low = middle;
 			else
 				high = middle;

@@ -61,8 +61,10 @@ set_sequence_id(rc_hfile *file, rc_bytes pairs)
 	while (at < name.len && memcmp(name.data + at - strlen(SEQ_ID_PREFIX), SEQ_ID_PREFIX, strlen(SEQ_ID_PREFIX)) != 0)
 		at++;
 	in_bulk = at < name.len || find_file_info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0;
-	file->facts.written_for_bulk = find_file_info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0 ?
-		(int64_t) find_file_info_number(pairs, "BULKLOAD_TIMESTAMP") : INT64_MAX;
+	if (find_file_info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0)
+		file->facts.written_for_bulk = (int64_t) find_file_info_number(pairs, "BULKLOAD_TIMESTAMP");
+	else
+		file->facts.written_for_bulk = INT64_MAX;
 	file->facts.sequence = at < name.len ? 0 : find_file_info_number(pairs, "MAX_SEQ_ID_KEY");
 	for (; at < name.len && name.data[at] != '_'; at++)
 		file->facts.sequence = file->facts.sequence * 10 + (uint8_t) (name.data[at] - '0');
@@ -102,8 +104,10 @@ parse_file_info_block(rc_hfile *file, const rc_block *info, rc_error *err)
 	file->facts.oldest = has_times ? (int64_t) rc_load_u64(value.data) : 0;
 	file->facts.newest = has_times ? (int64_t) rc_load_u64(value.data + 8) : INT64_MAX;
 	set_sequence_id(file, pairs);
-	file->facts.bloom_offset = rc_bytes_equal(find_file_info_value(pairs, "BLOOM_FILTER_TYPE"), rc_bytes_cstr("ROW")) ?
-		info->end : 0;
+	if (rc_bytes_equal(find_file_info_value(pairs, "BLOOM_FILTER_TYPE"), rc_bytes_cstr("ROW")))
+		file->facts.bloom_offset = info->end;
+	else
+		file->facts.bloom_offset = 0;
 	return RC_OK;
 }
 
@@ -115,7 +119,7 @@ parse_file_info_block(rc_hfile *file, const rc_block *info, rc_error *err)
 static rc_status
 read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 {
-	size_t		len = file->facts.size < V3_TRAILER_BYTES ? file->facts.size : V3_TRAILER_BYTES;
+	size_t		len = rc_min(file->facts.size, V3_TRAILER_BYTES);
 	uint32_t	major;
 	rc_reader	r;
 
@@ -128,11 +132,26 @@ read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 							"file \"%s\" has version %u.%u of the HFile format, which only HBase reads", file->path,
 							major, file->scratch.data[len - 4]);
 	rc_reader_init(&r, rc_buf_bytes(&file->scratch));
-	rc_reader_bytes(&r, major == 2 ? len - V2_TRAILER_BYTES : 0);
+	if (major == 2)
+		rc_reader_bytes(&r, len - V2_TRAILER_BYTES);
 	r.failed |= !rc_reader_skip_if_next(&r, MAGIC_TRAILER);
 	*message = rc_reader_delimited(&r);
-	return (major == 2 || major == 3) && !r.failed ? RC_OK :
-		rc_store_damaged_file_error(err, file->path, "it does not end as a store file does");
+	if ((major != 2 && major != 3) || r.failed)
+		return rc_store_damaged_file_error(err, file->path, "it does not end as a store file does");
+	return RC_OK;
+}
+
+/* Reads the fields of the trailer.  *key is the encryption key, or empty. */
+static bool
+find_trailer_fields(rc_bytes trailer, rc_hfile_metadata *facts, uint64_t *info_offset, rc_bytes *key)
+{
+	return rc_field_find_varint(trailer, TRAILER_FILE_INFO_OFFSET_FIELD, info_offset) &&
+		rc_field_find_varint(trailer, TRAILER_ROOT_INDEX_OFFSET_FIELD, &facts->data_end) &&
+		rc_field_find_varint(trailer, TRAILER_INDEX_ENTRIES_FIELD, &facts->nroot_entries) &&
+		rc_field_find_varint(trailer, TRAILER_CELL_COUNT_FIELD, &facts->ncells) &&
+		rc_field_find_varint(trailer, TRAILER_INDEX_LEVELS_FIELD, &facts->nlevels) &&
+		rc_field_find_varint(trailer, TRAILER_CODEC_FIELD, &facts->codec) &&
+		rc_field_find_bytes(trailer, TRAILER_ENCRYPTION_KEY_FIELD, key);
 }
 
 static rc_status
@@ -144,13 +163,7 @@ parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
 
 	if (read_trailer(file, &trailer, err) != RC_OK)
 		return err->status;
-	if (!rc_field_find_varint(trailer, TRAILER_FILE_INFO_OFFSET_FIELD, info_offset) ||
-		!rc_field_find_varint(trailer, TRAILER_ROOT_INDEX_OFFSET_FIELD, &facts->data_end) ||
-		!rc_field_find_varint(trailer, TRAILER_INDEX_ENTRIES_FIELD, &facts->nroot_entries) ||
-		!rc_field_find_varint(trailer, TRAILER_CELL_COUNT_FIELD, &facts->ncells) ||
-		!rc_field_find_varint(trailer, TRAILER_INDEX_LEVELS_FIELD, &facts->nlevels) ||
-		!rc_field_find_varint(trailer, TRAILER_CODEC_FIELD, &facts->codec) ||
-		!rc_field_find_bytes(trailer, TRAILER_ENCRYPTION_KEY_FIELD, &key) || facts->nlevels < 1 ||
+	if (!find_trailer_fields(trailer, facts, info_offset, &key) || facts->nlevels < 1 ||
 		facts->nlevels > RC_MAX_INDEX_LEVELS || facts->data_end >= facts->size)
 		return rc_store_damaged_file_error(err, file->path, "its trailer is malformed");
 	if (key.len > 0)
@@ -205,14 +218,19 @@ read_hfile_metadata(rc_hfile *file, rc_error *err)
 {
 	rc_block	info = {.memory.host = file->snapshot->host};
 	uint64_t	offset = 0;
-	bool		good = parse_trailer(file, &offset, err) == RC_OK &&
-		rc_hfile_read_block(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK &&
-		parse_file_info_block(file, &info, err) == RC_OK &&
-		clear_bloom_offset_if_no_filter(file, err) == RC_OK && copy_metadata_to_cache_entry(file, err) == RC_OK;
+	rc_status	status = parse_trailer(file, &offset, err);
 
+	if (status == RC_OK)
+		status = rc_hfile_read_block(file, offset, MAGIC_FILE_INFO, &info, err);
+	if (status == RC_OK)
+		status = parse_file_info_block(file, &info, err);
+	if (status == RC_OK)
+		status = clear_bloom_offset_if_no_filter(file, err);
+	if (status == RC_OK)
+		status = copy_metadata_to_cache_entry(file, err);
 	rc_buf_free(&info.memory);
 	file->facts.last_row = rc_bytes_of(NULL, 0);
-	return good ? RC_OK : err->status;
+	return status == RC_OK ? RC_OK : err->status;
 }
 
 /*

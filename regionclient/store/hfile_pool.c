@@ -66,7 +66,7 @@ allocate_hfile(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile
 static void
 prefetch_end_of_file(rc_hfile *file)
 {
-	uint64_t	len = file->facts.size < TAIL_PREFETCH_BYTES ? file->facts.size : TAIL_PREFETCH_BYTES;
+	uint64_t	len = rc_min(file->facts.size, TAIL_PREFETCH_BYTES);
 
 	if (file->info == NULL)
 		rc_ahead_prefetch_range(file, file->facts.size - len, len);

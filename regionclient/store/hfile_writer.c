@@ -120,7 +120,9 @@ choose_codec_for_family(const rc_family_desc *family)
 		return CODEC_NONE;
 	if (rc_bytes_is_any_case(name, "SNAPPY"))
 		return CODEC_SNAPPY;
-	return rc_bytes_is_any_case(name, "LZ4") ? CODEC_LZ4 : CODEC_GZ;
+	if (rc_bytes_is_any_case(name, "LZ4"))
+		return CODEC_LZ4;
+	return CODEC_GZ;
 }
 
 static size_t
@@ -373,11 +375,18 @@ store_cell_as_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 	size_t		shared_time = shared_prefix_length(tail, last_tail, MAX_TIMESTAMP_PREFIX_BYTES);
 	bool		same_value =
 		rc_bytes_equal(value, rc_bytes_of(writer->block.data + writer->last_value_at, writer->last_value_len));
-	int			same = (writer->key.len == writer->last_key.len ? DIFF_FLAG_SAME_KEY_LENGTH : 0) |
-		(value.len == writer->last_value_len ? DIFF_FLAG_SAME_VALUE_LENGTH : 0) |
-		(tail[KEY_TIME_AND_TYPE_BYTES - 1] == last_tail[KEY_TIME_AND_TYPE_BYTES - 1] ? DIFF_FLAG_SAME_TYPE : 0);
-	size_t		tail_len = same & DIFF_FLAG_SAME_TYPE ? KEY_TIME_AND_TYPE_BYTES - 1 : KEY_TIME_AND_TYPE_BYTES;
+	int			same = 0;
+	size_t		tail_len = KEY_TIME_AND_TYPE_BYTES;
 
+	if (writer->key.len == writer->last_key.len)
+		same |= DIFF_FLAG_SAME_KEY_LENGTH;
+	if (value.len == writer->last_value_len)
+		same |= DIFF_FLAG_SAME_VALUE_LENGTH;
+	if (tail[KEY_TIME_AND_TYPE_BYTES - 1] == last_tail[KEY_TIME_AND_TYPE_BYTES - 1])
+	{
+		same |= DIFF_FLAG_SAME_TYPE;
+		tail_len--;
+	}
 	*to++ = (uint8_t) ((size_t) same << FAST_DIFF_FLAG_SHIFT | (same_value ? FAST_DIFF_FLAG_SAME_VALUE : 0) |
 					   shared_time);
 	if (!(same & DIFF_FLAG_SAME_KEY_LENGTH))
@@ -386,7 +395,9 @@ store_cell_as_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 		to = store_varint(to, value.len);
 	to = store_row_and_qualifier(writer, to);
 	to = rc_bytes_append(to, rc_bytes_of(tail + shared_time, tail_len - shared_time));
-	return same_value ? to : store_encoded_value(writer, to, value);
+	if (same_value)
+		return to;
+	return store_encoded_value(writer, to, value);
 }
 
 static bool
@@ -415,7 +426,9 @@ check_writer_is_usable(const rc_hfile_writer *writer, rc_error *err)
 {
 	if (writer->blocks.failed)
 		return rc_no_memory(err);
-	return writer->finished ? rc_error_set(err, RC_INVALID, "the HFile is already finished") : RC_OK;
+	if (writer->finished)
+		return rc_error_set(err, RC_INVALID, "the HFile is already finished");
+	return RC_OK;
 }
 
 /* Validates a cell.  The timestamp Long.MAX_VALUE ("use the server's time") is refused: a bulk load would keep it. */
@@ -440,8 +453,8 @@ validate_cell(rc_bytes row, const rc_cell *cell, rc_error *err)
 static void
 update_file_statistics(rc_hfile_writer *writer, const rc_cell *cell)
 {
-	uint64_t	affects_from = cell->type == RC_CELL_DELETE_COLUMN || cell->type == RC_CELL_DELETE_FAMILY ?
-		0 : cell->timestamp;
+	bool		hides_older_cells = cell->type == RC_CELL_DELETE_COLUMN || cell->type == RC_CELL_DELETE_FAMILY;
+	uint64_t	affects_from = hides_older_cells ? 0 : cell->timestamp;
 
 	writer->ncells++;
 	writer->key_bytes += writer->key.len;
@@ -492,7 +505,9 @@ rc_hfile_writer_add(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, 
 		return rc_error_set(err, RC_INVALID, "a cell of an HFile does not sort after the one before it");
 	if (!append_cell(writer, row, cell, order > 0))
 		writer->blocks.failed = true;
-	return writer->blocks.failed ? rc_no_memory(err) : RC_OK;
+	if (writer->blocks.failed)
+		return rc_no_memory(err);
+	return RC_OK;
 }
 
 rc_bytes

@@ -41,8 +41,9 @@ decompress_one_chunk(uint64_t codec, rc_bytes in, uint8_t *out, size_t capacity)
 		return ZSTD_decompress(out, capacity, in.data, in.len);
 	if (codec == CODEC_LZ4)
 		return (size_t) LZ4_decompress_safe((const char *) in.data, (char *) out, (int) in.len, (int) capacity);
-	return snappy_uncompress((const char *) in.data, in.len, (char *) out, &capacity) == SNAPPY_OK ?
-		capacity : SIZE_MAX;
+	if (snappy_uncompress((const char *) in.data, in.len, (char *) out, &capacity) != SNAPPY_OK)
+		return SIZE_MAX;
+	return capacity;
 }
 
 /* Decompresses a BlockCompressorStream: parts, each an uncompressed length followed by length-prefixed chunks. */
@@ -61,8 +62,11 @@ decompress_hadoop_block_stream(uint64_t codec, rc_bytes in, uint8_t *out, size_t
 		while (part > 0)
 		{
 			rc_bytes	chunk = rc_reader_bytes(&r, rc_reader_u32(&r));
-			size_t		n = r.failed ? SIZE_MAX : decompress_one_chunk(codec, chunk, out + at, part);
+			size_t		n;
 
+			if (r.failed)
+				return false;
+			n = decompress_one_chunk(codec, chunk, out + at, part);
 			if (n > part)
 				return false;
 			at += n;

@@ -88,8 +88,12 @@ parse_store_file_name(rc_bytes name, bool is_reference, rc_storefile *file)
 	}
 	if (file->table.len > 0)
 		file->region = split_at_last(&file->name, '-');
-	return rc_name_is_path_safe(file->name) && (file->table.len == 0 || rc_name_is_safe_table_name(file->table, '=')) &&
-		((file->table.len == 0 && !is_reference) || rc_name_is_path_safe(file->region));
+	if (!rc_name_is_path_safe(file->name))
+		return false;
+	/* A link names a table and a region; a reference names only a region. */
+	if (file->table.len > 0)
+		return rc_name_is_safe_table_name(file->table, '=') && rc_name_is_path_safe(file->region);
+	return !is_reference || rc_name_is_path_safe(file->region);
 }
 
 /* ----- messages ----- */
@@ -116,11 +120,13 @@ parse_store_file_message(rc_manifest *manifest, const rc_family_desc *family, rc
 	rc_bytes	reference;
 	uint64_t	bottom;
 
-	if (family == NULL || !has_only_known_fields(message, STORE_FILE_SIZE_FIELD) ||
-		!rc_field_find_bytes(message, STORE_FILE_NAME_FIELD, &name) ||
+	if (family == NULL || !has_only_known_fields(message, STORE_FILE_SIZE_FIELD))
+		return false;
+	if (!rc_field_find_bytes(message, STORE_FILE_NAME_FIELD, &name) ||
 		!rc_field_find_bytes(message, STORE_FILE_REFERENCE_FIELD, &reference) ||
-		!rc_field_find_varint(message, STORE_FILE_SIZE_FIELD, &file.size) ||
-		!rc_field_find_varint(reference, REFERENCE_RANGE_FIELD, &bottom) ||
+		!rc_field_find_varint(message, STORE_FILE_SIZE_FIELD, &file.size))
+		return false;
+	if (!rc_field_find_varint(reference, REFERENCE_RANGE_FIELD, &bottom) ||
 		!parse_store_file_name(name, reference.len > 0, &file))
 		return false;
 	file.top = reference.len > 0 && bottom == 0;
@@ -160,8 +166,9 @@ parse_region_manifest(rc_manifest *manifest, rc_bytes message)
 
 	if (!has_only_known_fields(message, REGION_FAMILY_FILES_FIELD) ||
 		!rc_field_find_bytes(message, REGION_INFO_FIELD, &info) ||
-		!has_only_known_fields(info, REGION_INFO_REPLICA_ID_FIELD) ||
-		!rc_field_find_varint(info, REGION_INFO_ID_FIELD, &region.id) ||
+		!has_only_known_fields(info, REGION_INFO_REPLICA_ID_FIELD))
+		return false;
+	if (!rc_field_find_varint(info, REGION_INFO_ID_FIELD, &region.id) ||
 		!rc_field_find_bytes(info, REGION_INFO_START_KEY_FIELD, &region.range.start) ||
 		!rc_field_find_bytes(info, REGION_INFO_END_KEY_FIELD, &region.range.stop) ||
 		!rc_field_find_varint(info, REGION_INFO_SPLIT_FIELD, &split) ||
@@ -214,11 +221,12 @@ rc_manifest_parse_description(rc_manifest *manifest, const char *path, rc_error 
 	rc_bytes	table;
 	rc_field	layout;
 	uint64_t	taken;
+	bool		is_well_formed;
 
-	if (!rc_field_find_bytes(message, SNAPSHOT_TABLE_FIELD, &table) ||
-		!rc_field_find_varint(message, SNAPSHOT_CREATION_TIME_FIELD, &taken) ||
-		!rc_field_find(message, SNAPSHOT_VERSION_FIELD, RC_FIELD_VARINT, &layout) ||
-		!rc_name_is_safe_table_name(table, ':') || taken > INT64_MAX)
+	is_well_formed = rc_field_find_bytes(message, SNAPSHOT_TABLE_FIELD, &table) &&
+		rc_field_find_varint(message, SNAPSHOT_CREATION_TIME_FIELD, &taken) &&
+		rc_field_find(message, SNAPSHOT_VERSION_FIELD, RC_FIELD_VARINT, &layout);
+	if (!is_well_formed || !rc_name_is_safe_table_name(table, ':') || taken > INT64_MAX)
 		return rc_store_damaged_file_error(err, path, "it describes no snapshot");
 	if (layout.value != SUPPORTED_LAYOUT_VERSION)
 		return rc_error_set(err, RC_UNSUPPORTED,
@@ -234,8 +242,9 @@ compare_files_by_family_and_name(const void *a, const void *b)
 	const rc_storefile *x = a;
 	const rc_storefile *y = b;
 
-	return x->family != y->family ? rc_bytes_compare(x->family->name, y->family->name) :
-		rc_bytes_compare(x->name, y->name);
+	if (x->family != y->family)
+		return rc_bytes_compare(x->family->name, y->family->name);
+	return rc_bytes_compare(x->name, y->name);
 }
 
 rc_status
@@ -260,8 +269,9 @@ rc_manifest_parse(rc_manifest *manifest, size_t limit, const char *path, rc_erro
 	if (manifest->mob_region.nfiles > 0)
 		qsort(RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file, manifest->mob_region.nfiles,
 			  sizeof(rc_storefile), compare_files_by_family_and_name);
-	return sort_and_check_regions(manifest) ? RC_OK :
-		rc_store_damaged_file_error(err, path, "its regions leave a gap, or overlap");
+	if (!sort_and_check_regions(manifest))
+		return rc_store_damaged_file_error(err, path, "its regions leave a gap, or overlap");
+	return RC_OK;
 }
 
 rc_storefile *

@@ -45,23 +45,36 @@ compare_cells_newest_first(const void *a, const void *b)
 					  (int64_t) ((const stored_cell *) b)->cell->timestamp);
 }
 
+/* Orders store files so that the one whose cell wins among cells with equal keys and sequence IDs comes first. */
+static int
+compare_files_newest_first(const rc_hfile *x, const rc_hfile *y)
+{
+	if (x->facts.sequence != y->facts.sequence)
+		return DESCENDING(x->facts.sequence, y->facts.sequence);
+	if (x->facts.size != y->facts.size)
+		return DESCENDING(y->facts.size, x->facts.size);
+	if (x->facts.written_for_bulk != y->facts.written_for_bulk)
+		return DESCENDING(x->facts.written_for_bulk, y->facts.written_for_bulk);
+	return rc_bytes_compare(y->listed->name, x->listed->name);
+}
+
 /* Compares cells in HBase's order.  Of cells with equal keys, the one written last comes first. */
 static int
 compare_cells_in_hbase_order(const void *a, const void *b)
 {
 	const stored_cell *x = a;
 	const stored_cell *y = b;
-	int			cmp;
+	int			cmp = rc_bytes_compare(x->cell->qualifier, y->cell->qualifier);
 
-	if ((cmp = rc_bytes_compare(x->cell->qualifier, y->cell->qualifier)) != 0 ||
-		(cmp = compare_cells_newest_first(a, b)) != 0 || (cmp = DESCENDING(x->cell->type, y->cell->type)) != 0 ||
-		(cmp = DESCENDING(rc_cursor_cell_sequence_id(x->file, x->cell),
-						  rc_cursor_cell_sequence_id(y->file, y->cell))) != 0 ||
-		(cmp = DESCENDING(x->file->facts.sequence, y->file->facts.sequence)) != 0 ||
-		(cmp = DESCENDING(y->file->facts.size, x->file->facts.size)) != 0 ||
-		(cmp = DESCENDING(x->file->facts.written_for_bulk, y->file->facts.written_for_bulk)) != 0)
-		return cmp;
-	return rc_bytes_compare(y->file->listed->name, x->file->listed->name);
+	if (cmp == 0)
+		cmp = compare_cells_newest_first(a, b);
+	if (cmp == 0)
+		cmp = DESCENDING(x->cell->type, y->cell->type);
+	if (cmp == 0)
+		cmp = DESCENDING(rc_cursor_cell_sequence_id(x->file, x->cell), rc_cursor_cell_sequence_id(y->file, y->cell));
+	if (cmp == 0)
+		cmp = compare_files_newest_first(x->file, y->file);
+	return cmp;
 }
 
 /* Merges the file's current row into `stored`. Both cell arrays are sorted, and are merged in place from their ends. */
@@ -105,6 +118,12 @@ is_newer_than_time_range(const row_matcher *s, const rc_cell *cell)
 	return (int64_t) cell->timestamp >= s->selection->time_to && s->selection->time_to != INT64_MAX;
 }
 
+static inline bool
+is_in_time_range(const row_matcher *s, const rc_cell *cell)
+{
+	return (int64_t) cell->timestamp >= s->selection->time_from && !is_newer_than_time_range(s, cell);
+}
+
 static void
 apply_delete_marker(row_matcher *s, stored_cell marker)
 {
@@ -123,10 +142,12 @@ apply_delete_marker(row_matcher *s, stored_cell marker)
 static bool
 is_hidden_by_delete_marker(const row_matcher *s, const stored_cell *put)
 {
-	return (s->family_deleted != NULL && put->cell->timestamp <= s->family_deleted->timestamp) ||
-		(s->version_deleted != NULL && put->cell->timestamp == s->version_deleted->timestamp) ||
-		bsearch(put, s->versions_deleted, s->nversions_deleted, sizeof(stored_cell),
-				compare_cells_newest_first) != NULL;
+	if (s->family_deleted != NULL && put->cell->timestamp <= s->family_deleted->timestamp)
+		return true;
+	if (s->version_deleted != NULL && put->cell->timestamp == s->version_deleted->timestamp)
+		return true;
+	return bsearch(put, s->versions_deleted, s->nversions_deleted, sizeof(stored_cell),
+				   compare_cells_newest_first) != NULL;
 }
 
 /* Counts a version, and returns whether the limits on versions and the TTL let the read see it. */
@@ -141,9 +162,24 @@ count_version_if_visible(row_matcher *s, const rc_cell *cell)
 	s->count += cell->type == RC_CELL_PUT;
 	s->last_version = cell;
 	s->done = s->count > s->selected->max_versions || (expired && s->count >= min_versions);
+	if (s->count > s->selected->max_versions)
+		return false;
+	if (!expired || s->count <= min_versions)
+		return true;
 	/* With MIN_VERSIONS, HBase also returns the first expired version of a column that is requested by name. */
-	return s->count <= s->selected->max_versions &&
-		(!expired || s->count <= min_versions || (min_versions > 0 && s->selected->ncolumns > 0));
+	return min_versions > 0 && s->selected->ncolumns > 0;
+}
+
+/* Tests whether the read needs the value of this cell from a MOB file, and then sets *table to that file's table. */
+static inline bool
+needs_mob_value(const rc_selection *selection, const rc_hfile *file, const rc_cell *cell, rc_bytes *table)
+{
+	if (!file->has_references || selection->references)
+		return false;
+	/* A major compaction of older releases gives delete markers the tag of a reference, but no value. */
+	if (cell->type != RC_CELL_PUT || !rc_cursor_is_mob_reference(cell, table))
+		return false;
+	return selection->uses_value == NULL || selection->uses_value(selection->uses_value_ctx, cell);
 }
 
 void
@@ -166,15 +202,12 @@ rc_merge_visible_cells(rc_buf *stored, const rc_selection *selection, const rc_f
 			begin_column(&s, cell->qualifier);
 		if (cell->type != RC_CELL_PUT && !selection->raw)
 			apply_delete_marker(&s, all[i]);
-		else if (!s.done && (int64_t) cell->timestamp >= selection->time_from && !is_newer_than_time_range(&s, cell) &&
-				 !is_hidden_by_delete_marker(&s, &all[i]) && count_version_if_visible(&s, cell))
+		else if (!s.done && is_in_time_range(&s, cell) && !is_hidden_by_delete_marker(&s, &all[i]) &&
+				 count_version_if_visible(&s, cell))
 		{
 			rc_mob_reference reference = {.cell = RC_COUNT(*cells, rc_cell),.file = all[i].file};
 
-			/* A major compaction of older releases gives delete markers the tag of a reference, but no value. */
-			if (all[i].file->has_references && !selection->references && cell->type == RC_CELL_PUT &&
-				rc_cursor_is_mob_reference(cell, &reference.table) &&
-				(selection->uses_value == NULL || selection->uses_value(selection->uses_value_ctx, cell)))
+			if (needs_mob_value(selection, all[i].file, cell, &reference.table))
 				rc_buf_put(references, &reference, sizeof(reference));
 			*out++ = *cell;
 			cells->len += sizeof(rc_cell);

@@ -24,17 +24,23 @@ find_blocks_in_range(rc_hfile *file, const rc_range *range, blocks_in_range *fou
 {
 	rc_index_entry first;
 	rc_index_entry last;
+	rc_status	status;
 
 	*found = (blocks_in_range) {.cells = 0};
 	if (file->facts.last_row.len == 0 || rc_bytes_compare(file->facts.last_row, range->start) < 0)
 		return RC_OK;
-	if (rc_index_find_block_of_row(file, range->start, &first, err) != RC_OK ||
-		(range->stop.len > 0 ? rc_index_find_block_of_row(file, range->stop, &last, err) :
-		 rc_index_find_block_at_offset(file, file->facts.data_end, &last, err)) != RC_OK)
+	if (rc_index_find_block_of_row(file, range->start, &first, err) != RC_OK)
+		return err->status;
+	if (range->stop.len > 0)
+		status = rc_index_find_block_of_row(file, range->stop, &last, err);
+	else
+		status = rc_index_find_block_at_offset(file, file->facts.data_end, &last, err);
+	if (status != RC_OK)
 		return err->status;
 	found->from = first.offset;
 	found->bytes = (double) last.offset + last.size - (double) first.offset;
-	found->cells = found->bytes > 0 ? (double) file->facts.ncells * found->bytes / (double) file->facts.data_end : 0;
+	if (found->bytes > 0)
+		found->cells = (double) file->facts.ncells * found->bytes / (double) file->facts.data_end;
 	return RC_OK;
 }
 
@@ -110,7 +116,9 @@ estimate_range_size(rc_snapshot *snapshot, const rc_read *read, double cell, rc_
 		files = file->next;
 	rc_selection_release_files(&files);
 	snapshot->host->free(snapshot->host->ctx, selection);
-	return status == RC_OK && snapshot->sample_key.failed ? rc_no_memory(err) : status;
+	if (status == RC_OK && snapshot->sample_key.failed)
+		return rc_no_memory(err);
+	return status;
 }
 
 void

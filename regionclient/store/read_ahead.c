@@ -208,7 +208,9 @@ piece_size_limit(const rc_hfile *file)
 			   MAX_PIECE_SIZE);
 
 	/* Scans that started alone and are now paused may still occupy more than their share of the read-ahead memory. */
-	return rc_max(rc_ahead_within_budget(file->snapshot) ? share : rc_min(share, MAX_PIECE_SIZE / 8), MIN_PIECE_SIZE);
+	if (!rc_ahead_within_budget(file->snapshot))
+		share = rc_min(share, MAX_PIECE_SIZE / 8);
+	return rc_max(share, MIN_PIECE_SIZE);
 }
 
 /*
@@ -219,10 +221,14 @@ static rc_read_ahead_piece *
 get_piece_of_expected_range(rc_hfile *file, uint64_t offset)
 {
 	rc_hfile_read_ahead   *ahead = &file->ahead;
-	uint64_t	size = ahead->eager ? piece_size_limit(file) :
-		rc_min(rc_max(2 * (offset - rc_min(offset, ahead->from)), MIN_PIECE_SIZE), piece_size_limit(file));
-	uint64_t	end = ahead->to - offset <= MAX_SINGLE_FETCH_BYTES ? ahead->to : rc_min(offset + size, ahead->to);
+	uint64_t	size = piece_size_limit(file);
+	uint64_t	end = ahead->to;
 
+	/* Unless the read is eager, pieces grow with the distance that the cursor has covered. */
+	if (!ahead->eager)
+		size = rc_min(rc_max(2 * (offset - rc_min(offset, ahead->from)), MIN_PIECE_SIZE), size);
+	if (ahead->to - offset > MAX_SINGLE_FETCH_BYTES)
+		end = rc_min(offset + size, ahead->to);
 	/* If ranges have been nearly adjacent, as with a dense key list, assume that the next ones will be, too. */
 	if (ahead->adjacent_bytes > MAX_SINGLE_FETCH_BYTES)
 		end = rc_max(end, offset + rc_min(ahead->adjacent_bytes, piece_size_limit(file)));
@@ -239,8 +245,14 @@ rc_ahead_set_expected_range(rc_hfile *file, uint64_t from, uint64_t to, bool eag
 	ahead->from = ahead->needed_from = from;
 	ahead->to = rc_max(from, to);
 	ahead->eager = eager;
-	rc_ahead_free_outside_range(file, rc_min(from, file->block.end != 0 && follows ? file->block.offset : from),
-								follows ? ahead->to + MAX_PIECE_SIZE : ahead->to);
+	if (follows)
+	{
+		uint64_t	keep_from = file->block.end != 0 ? rc_min(from, file->block.offset) : from;
+
+		rc_ahead_free_outside_range(file, keep_from, ahead->to + MAX_PIECE_SIZE);
+	}
+	else
+		rc_ahead_free_outside_range(file, from, ahead->to);
 	if (from < to && from < file->facts.size)
 		get_piece_of_expected_range(file, from);
 }
@@ -264,9 +276,13 @@ rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error
 		size_t		n;
 
 		if (expected)
+		{
 			rc_ahead_free_outside_range(file, ahead->needed_from, UINT64_MAX);
-		if ((piece = expected ? get_piece_of_expected_range(file, offset) :
-			 find_or_request_piece(file, offset, rc_max(end, offset + FETCH_BYTES_ON_READ_AHEAD_MISS))) == NULL)
+			piece = get_piece_of_expected_range(file, offset);
+		}
+		else
+			piece = find_or_request_piece(file, offset, rc_max(end, offset + FETCH_BYTES_ON_READ_AHEAD_MISS));
+		if (piece == NULL)
 			return rc_no_memory(err);
 		if (expected)
 			request_following_pieces(file, piece, ahead->eager ? PIECES_REQUESTED_AHEAD : piece->offset > ahead->from);

@@ -33,7 +33,10 @@ rc_row_queue_add(rc_row_queue *queue, const rc_row *row)
 		new->cells[i].value = rc_bytes_place(&to, row->cells[i].value);
 	}
 	RC_ASSERT(to <= (uint8_t *) new + size);
-	*(queue->first != NULL ? &queue->last->next : &queue->first) = new;
+	if (queue->first != NULL)
+		queue->last->next = new;
+	else
+		queue->first = new;
 	queue->last = new;
 	queue->bytes += size;
 	return true;

@@ -69,14 +69,15 @@ copy_and_sort_columns(const rc_snapshot *snapshot, const rc_read *read, rc_colum
 	{
 		const rc_column *c = &read->columns[i];
 		size_t		f = 0;
+		rc_bytes	family;
 
 		while (f < desc->nfamilies && !rc_bytes_equal(desc->families[f].name, c->family))
 			f++;
 		/* The message is the same as HBase's. */
 		if (f == desc->nfamilies && !snapshot->estimates_only)
 			return rc_error_set(err, RC_FAMILY_MISSING, "Column family %.*s does not exist", RC_TEXT(c->family));
-		columns[i] = (rc_column) {f < desc->nfamilies ? desc->families[f].name : rc_bytes_cstr(""),
-		rc_bytes_place(&bytes, c->qualifier), c->any_qualifier};
+		family = f < desc->nfamilies ? desc->families[f].name : rc_bytes_cstr("");
+		columns[i] = (rc_column) {family, rc_bytes_place(&bytes, c->qualifier), c->any_qualifier};
 	}
 	qsort(columns, read->ncolumns, sizeof(rc_column), compare_columns_by_name);
 	return RC_OK;
@@ -138,8 +139,10 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 		.snapshot = snapshot,.time_from = read->time_from,.time_to = read->time_to,.raw = read->raw,
 		.references = read->references || snapshot->estimates_only,
 		.whole = read->whole && read->limit == 0 && read->most_cells == 0,.uses_value = read->uses_value,
-		.uses_value_ctx = read->uses_value_ctx,.most_cells = read->most_cells > 0 ? read->most_cells : UINT64_MAX
+		.uses_value_ctx = read->uses_value_ctx,.most_cells = UINT64_MAX
 	};
+	if (read->most_cells > 0)
+		new->most_cells = read->most_cells;
 	columns = (rc_column *) &new->families[desc->nfamilies];
 	status = copy_and_sort_columns(snapshot, read, columns, err);
 	for (size_t i = 0; i < desc->nfamilies && status == RC_OK; i++)
@@ -154,6 +157,12 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 
 /* ----- files ----- */
 
+static bool
+is_before_end_of_time_range(const rc_selection *selection, int64_t time)
+{
+	return time < selection->time_to || selection->time_to == INT64_MAX;
+}
+
 /*
  * Returns whether the file's time range overlaps the read's.  A file with a column or family delete marker has a time
  * range from 0.
@@ -161,17 +170,17 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 static bool
 overlaps_time_range(const rc_hfile *file, const rc_selection *selection, const rc_family_selection *selected)
 {
-	return file->facts.newest >= selection->time_from &&
-		(file->facts.oldest < selection->time_to || selection->time_to == INT64_MAX) &&
-		(file->facts.newest >= selected->alive_from || selected->family->min_versions > 0);
+	bool		has_only_expired = file->facts.newest < selected->alive_from && selected->family->min_versions <= 0;
+
+	return file->facts.newest >= selection->time_from && is_before_end_of_time_range(selection, file->facts.oldest) &&
+		!has_only_expired;
 }
 
 static bool
 read_wants_every_cell_of_file(const rc_hfile *file, const rc_selection *selection, const rc_family_selection *selected)
 {
 	return selected->ncolumns == 0 && file->facts.oldest >= selection->time_from &&
-		file->facts.oldest >= selected->alive_from &&
-		(file->facts.newest < selection->time_to || selection->time_to == INT64_MAX);
+		file->facts.oldest >= selected->alive_from && is_before_end_of_time_range(selection, file->facts.newest);
 }
 
 static rc_storefile *
@@ -180,7 +189,9 @@ store_files_of_region(const rc_selection *selection, size_t region, const rc_sto
 	const rc_manifest *manifest = selection->snapshot->manifest;
 
 	*in = &RC_ITEMS(manifest->regions, rc_storeregion)[region];
-	return (*in)->nfiles > 0 ? RC_ITEMS(manifest->files, rc_storefile) + (*in)->first_file : NULL;
+	if ((*in)->nfiles == 0)
+		return NULL;
+	return RC_ITEMS(manifest->files, rc_storefile) + (*in)->first_file;
 }
 
 /* Returns whether files[i] belongs to the selected family and, for estimates, is among its largest files. */
@@ -206,20 +217,23 @@ rc_selection_prefetch_files(const rc_selection *selection, size_t region, bool f
 {
 	const rc_storeregion *in;
 	rc_storefile *files = store_files_of_region(selection, region, &in);
+	bool		reads_all_times = selection->time_from == 0 && selection->time_to == INT64_MAX;
 	uint64_t	bytes = 0;
 
+	if (!selection->snapshot->remote)
+		return 0;
 	for (const rc_family_selection *selected = selection->families;
 		 selected < selection->families + selection->nfamilies; selected++)
-		for (size_t i = 0; i < in->nfiles && selection->snapshot->remote; i++)
+		for (size_t i = 0; i < in->nfiles; i++)
 		{
 			/* Without the file's metadata, a time range may exclude it, and the start of its upper half is unknown. */
-			bool		is_read = from_start && !files[i].top && selection->time_from == 0 &&
-				selection->time_to == INT64_MAX && selected->alive_from <= 0;
-			uint64_t	head = is_read ? RC_MAX_PREFETCHED_BYTES / 2 / in->nfiles : 0;
+			bool		is_read = from_start && !files[i].top && reads_all_times && selected->alive_from <= 0;
+			uint64_t	head = 0;
 
 			if (!should_open_file(selection, selected, files, in->nfiles, i))
 				continue;
-			head = head < files[i].size ? head : files[i].size;
+			if (is_read)
+				head = rc_min(RC_MAX_PREFETCHED_BYTES / 2 / in->nfiles, files[i].size);
 			rc_hfile_prefetch(selection->snapshot, in, &files[i], head);
 			bytes += rc_max(head, RC_MAX_PREFETCHED_BYTES / RC_MAX_PREFETCHED_FILES);
 		}
@@ -260,7 +274,8 @@ rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner
 			const rc_family_selection *selected = &selection->families[f - 1];
 			rc_hfile   *file;
 
-			coverage->all += listed[i].family == selected->family ? (double) listed[i].size + 1 : 0;
+			if (listed[i].family == selected->family)
+				coverage->all += (double) listed[i].size + 1;
 			if (!should_open_file(selection, selected, listed, in->nfiles, i))
 				continue;
 			if (!prepared && (prepared = snapshot->manifest->directory != RC_DIR_UNKNOWN))

@@ -94,9 +94,14 @@ begin_loading(rc_snapshot *snapshot, rc_error *err)
 	{
 		path.len = 0;
 		rc_text_append(&path, ".hbase-snapshot/%s/%s", snapshot->config.name, names[i]);
-		good = !path.failed && (loading->files[i] = rc_file_open(snapshot->config.storage, (const char *) path.data,
-																 &snapshot->traffic)) != NULL &&
-			((snapshot->remote && i == DESCRIPTION) || (loading->stats[i] = rc_file_stat(loading->files[i])) != NULL);
+		if (!path.failed)
+			loading->files[i] = rc_file_open(snapshot->config.storage, (const char *) path.data, &snapshot->traffic);
+		good = loading->files[i] != NULL;
+		if (good && !(snapshot->remote && i == DESCRIPTION))
+		{
+			loading->stats[i] = rc_file_stat(loading->files[i]);
+			good = loading->stats[i] != NULL;
+		}
 	}
 	rc_buf_free(&path);
 	return good ? RC_OK : rc_no_memory(err);
@@ -132,7 +137,7 @@ use_cached_manifest_if_current(rc_snapshot *snapshot, rc_manifest *cached, rc_er
 static size_t
 description_size_limit(const rc_snapshot *snapshot)
 {
-	return snapshot->limit < MAX_DESCRIPTION_BYTES ? snapshot->limit : MAX_DESCRIPTION_BYTES;
+	return rc_min(snapshot->limit, MAX_DESCRIPTION_BYTES);
 }
 
 /* Requests both files, so that they are fetched concurrently.  read_data_manifest reports a missing manifest. */
@@ -177,7 +182,9 @@ read_snapshot_description(rc_snapshot *snapshot, rc_error *err)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", path);
 	description->len = 0;
 	rc_buf_put(description, loading->head.data, rc_transfer_received_bytes(loading->reads[DESCRIPTION]));
-	return description->failed ? rc_no_memory(err) : rc_manifest_parse_description(loading->manifest, path, err);
+	if (description->failed)
+		return rc_no_memory(err);
+	return rc_manifest_parse_description(loading->manifest, path, err);
 }
 
 static rc_status
@@ -189,7 +196,9 @@ read_data_manifest(const rc_snapshot *snapshot, rc_error *err)
 		return err->status;
 	if (rc_file_known_status(loading->files[MANIFEST])->size > snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", rc_file_name(loading->files[MANIFEST]));
-	return loading->reads[MANIFEST] != NULL ? rc_transfer_await(loading->reads[MANIFEST], err) : RC_OK;
+	if (loading->reads[MANIFEST] == NULL)
+		return RC_OK;
+	return rc_transfer_await(loading->reads[MANIFEST], err);
 }
 
 /* Reads and parses both files: the description first, because a snapshot of an older layout has no manifest. */
@@ -306,5 +315,7 @@ rc_snapshot_limit_to_estimates(rc_snapshot *snapshot, int timeout_ms)
 uint64_t
 rc_snapshot_manifest_serial(const rc_snapshot *snapshot)
 {
-	return snapshot->config.uses_cache && !snapshot->ignored_failure ? snapshot->manifest->serial : 0;
+	if (!snapshot->config.uses_cache || snapshot->ignored_failure)
+		return 0;
+	return snapshot->manifest->serial;
 }

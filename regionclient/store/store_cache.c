@@ -57,8 +57,14 @@ size_of_part(const rc_cached_hfile_part *part)
 static void
 unlink_from_lru(rc_cached_hfile_part *part)
 {
-	*(part->older != NULL ? &part->older->newer : &part->cache->oldest) = part->newer;
-	*(part->newer != NULL ? &part->newer->older : &part->cache->newest) = part->older;
+	if (part->older != NULL)
+		part->older->newer = part->newer;
+	else
+		part->cache->oldest = part->newer;
+	if (part->newer != NULL)
+		part->newer->older = part->older;
+	else
+		part->cache->newest = part->older;
 	part->older = part->newer = NULL;
 }
 
@@ -165,7 +171,10 @@ rc_part_release(rc_cached_hfile_part **holder)
 		return;
 	}
 	part->older = part->cache->newest;
-	*(part->older != NULL ? &part->older->newer : &part->cache->oldest) = part;
+	if (part->older != NULL)
+		part->older->newer = part;
+	else
+		part->cache->oldest = part;
 	part->cache->newest = part;
 }
 

@@ -206,8 +206,11 @@ find_file_with_lowest_key(rc_hfile *files, bool *alone)
 
 	for (rc_hfile *file = files; file != NULL; file = file->next)
 	{
-		int			cmp = file->key.len == 0 ? 1 : least == NULL ? -1 : rc_bytes_compare(file->key, least->key);
+		int			cmp;
 
+		if (file->key.len == 0)
+			continue;
+		cmp = least == NULL ? -1 : rc_bytes_compare(file->key, least->key);
 		if (cmp < 0)
 			least = file;
 		if (cmp <= 0)
@@ -246,8 +249,9 @@ merge_row_from_all_files(rc_storescan *scan, rc_hfile *first, rc_error *err)
 	}
 	if (scan->cells.failed || scan->references.failed)
 		return rc_no_memory(err);
-	return scan->references.len > 0 ?
-		rc_mob_resolve(&scan->mob, &scan->references, RC_ITEMS(scan->cells, rc_cell), err) : RC_OK;
+	if (scan->references.len > 0)
+		return rc_mob_resolve(&scan->mob, &scan->references, RC_ITEMS(scan->cells, rc_cell), err);
+	return RC_OK;
 }
 
 /* Reads the next row into scan->row, which has no cells if none is visible. */
