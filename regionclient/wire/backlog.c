@@ -285,7 +285,8 @@ apply_load_report(const rc_backlog_watch *watch, watched_server *s, const load_r
 	{
 		int64_t		awake_by = watch->now + wal_reader_sleep_ms(watch->now - s->written_at);
 
-		s->awake_by = awake_by > s->awake_by ? awake_by : s->awake_by;
+		if (awake_by > s->awake_by)
+			s->awake_by = awake_by;
 		s->written_at = watch->now;
 	}
 	track_unread_writes(watch, s, r);
@@ -413,7 +414,9 @@ rc_backlog_apply_procedure_list(rc_backlog_watch *watch, rc_bytes message, rc_er
 			record_dead_server(watch, watch->now, watch->now + watch->failover);
 	}
 	watch->knows_procedures = !reader.failed;
-	return reader.failed ? rc_error_set(err, RC_PROTOCOL, "malformed list of procedures") : RC_OK;
+	if (reader.failed)
+		return rc_error_set(err, RC_PROTOCOL, "malformed list of procedures");
+	return RC_OK;
 }
 
 /* ----- the result ----- */

@@ -75,9 +75,12 @@ rc_cell_read(rc_bytes *block, rc_cell *cell)
 static inline bool
 rc_cell_type_fits(uint8_t type, bool raw)
 {
-	return type == RC_CELL_PUT ||
-		(raw && (type == RC_CELL_DELETE || type == RC_CELL_DELETE_FAMILY_VERSION ||
-				 type == RC_CELL_DELETE_COLUMN || type == RC_CELL_DELETE_FAMILY));
+	if (type == RC_CELL_PUT)
+		return true;
+	if (!raw)
+		return false;
+	return type == RC_CELL_DELETE || type == RC_CELL_DELETE_FAMILY_VERSION ||
+		type == RC_CELL_DELETE_COLUMN || type == RC_CELL_DELETE_FAMILY;
 }
 
 static inline size_t

@@ -195,8 +195,15 @@ rc_detection_read(rc_capabilities *can, rc_capability probe, const rc_response *
 		return interpret_probe_exception(can, probe, response, err);
 	if (summarize_probe_response(response->message, &s))
 	{
-		if (probe == RC_CAN_BATCH_CONDITIONS ? interpret_empty_action_probe(can, &s) :
-			probe == RC_CAN_FILTER_CONDITIONS ? interpret_filter_probe(can, &s) : interpret_nonce_probe(can, &s))
+		bool		is_conclusive;
+
+		if (probe == RC_CAN_BATCH_CONDITIONS)
+			is_conclusive = interpret_empty_action_probe(can, &s);
+		else if (probe == RC_CAN_FILTER_CONDITIONS)
+			is_conclusive = interpret_filter_probe(can, &s);
+		else
+			is_conclusive = interpret_nonce_probe(can, &s);
+		if (is_conclusive)
 			return RC_OK;
 		*err = s.error;
 		if (err->status != RC_OK)

@@ -38,7 +38,7 @@ build_cell_filter_tree(const rc_host *host, const rc_cell *cells, size_t n)
 	size_t		nbranches = 0;
 
 	for (size_t i = 0; i < n; i += each)
-		branches[nbranches++] = build_qualifier_range_branch(host, cells + i, n - i < each ? n - i : each);
+		branches[nbranches++] = build_qualifier_range_branch(host, cells + i, rc_min(n - i, each));
 	return rc_filter_list(host, false, branches, nbranches);
 }
 

@@ -119,14 +119,16 @@ rc_listing_add_webhdfs_page(rc_listing *listing, rc_bytes page, rc_buf *next)
 	{
 		rc_file_entry entry;
 		rc_bytes	name;
+		bool		is_only_entry;
 
 		rc_buf_reset(next);
 		if (!rc_listing_parse_webhdfs_status(value, &entry) || !rc_json_find(value, "pathSuffix", &name) ||
 			!rc_json_decode_string(name, next))
 			return false;
 		listing->entries.failed |= next->failed;
+		is_only_entry = remaining == 0 && listing->entries.len == 0;
 		/* Listing a plain file returns one entry, with an empty name. */
-		if (next->len == 0 && !entry.is_directory && remaining == 0 && listing->entries.len == 0)
+		if (next->len == 0 && !entry.is_directory && is_only_entry)
 			return !rc_json_next_item(&items, &value) && !items.failed;
 		if (next->len == 0 || !rc_listing_add(listing, rc_buf_bytes(next), entry))
 			return false;
@@ -207,15 +209,28 @@ url_decode_object_key(rc_buf *key)
 	{
 		uint8_t		c = key->data[i];
 
-		if (c == '%' &&
-			(key->len - i < 3 || rc_text_hex_digit(key->data[i + 1]) < 0 || rc_text_hex_digit(key->data[i + 2]) < 0))
-			return false;
-		key->data[len++] = c == '+' ? ' ' :
-			c != '%' ? c : (uint8_t) (rc_text_hex_digit(key->data[i + 1]) << 4 | rc_text_hex_digit(key->data[i + 2]));
-		i += c == '%' ? 2 : 0;
+		if (c == '+')
+			c = ' ';
+		else if (c == '%')
+		{
+			if (key->len - i < 3 || rc_text_hex_digit(key->data[i + 1]) < 0 || rc_text_hex_digit(key->data[i + 2]) < 0)
+				return false;
+			c = (uint8_t) (rc_text_hex_digit(key->data[i + 1]) << 4 | rc_text_hex_digit(key->data[i + 2]));
+			i += 2;
+		}
+		key->data[len++] = c;
 	}
 	key->len = len;
 	return true;
+}
+
+static bool
+parse_s3_object_size_and_time(rc_bytes element, rc_file_entry *entry)
+{
+	rc_bytes	text;
+
+	return rc_xml_find(element, "Size", &text) && rc_text_number(text, &entry->size) &&
+		rc_xml_find(element, "LastModified", &text) && parse_utc_timestamp(text, &entry->modified);
 }
 
 /* Adds the entry for a Contents or CommonPrefixes element.  `key` is a scratch buffer. */
@@ -229,15 +244,17 @@ add_s3_object_entry(rc_listing *listing, rc_bytes element, bool is_directory, bo
 	if (is_directory && listing->is_flat)
 		return false;
 	rc_buf_reset(key);
-	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_decode_text(text, key) ||
-		(encoded && !url_decode_object_key(key)))
+	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_decode_text(text, key))
+		return false;
+	if (encoded && !url_decode_object_key(key))
 		return false;
 	listing->entries.failed |= key->failed;
 	if (key->len == 0 || key->len < prefix.len + is_directory ||
-		!rc_bytes_equal(rc_bytes_of(key->data, prefix.len), prefix) || (is_directory && key->data[key->len - 1] != '/'))
+		!rc_bytes_equal(rc_bytes_of(key->data, prefix.len), prefix))
 		return false;
-	if (!is_directory && !(rc_xml_find(element, "Size", &text) && rc_text_number(text, &entry.size) &&
-						   rc_xml_find(element, "LastModified", &text) && parse_utc_timestamp(text, &entry.modified)))
+	if (is_directory && key->data[key->len - 1] != '/')
+		return false;
+	if (!is_directory && !parse_s3_object_size_and_time(element, &entry))
 		return false;
 	text = rc_bytes_of(key->data + prefix.len, key->len - prefix.len - is_directory);
 	/* Hadoop marks a directory by an object whose key is the prefix itself. */

@@ -65,10 +65,16 @@ skip_past(rc_reader *r, const char *word)
 		rc_reader_u8(r);
 }
 
+static bool
+is_blank(uint8_t c)
+{
+	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
 static void
 skip_blanks(rc_reader *r)
 {
-	while (!r->failed && r->at < r->end && (*r->at == ' ' || *r->at == '\t' || *r->at == '\r' || *r->at == '\n'))
+	while (!r->failed && r->at < r->end && is_blank(*r->at))
 		r->at++;
 }
 
@@ -119,7 +125,11 @@ json_consume_if_next(json_parser *p, const char *sign)
 static bool
 is_json_word_character(uint8_t c)
 {
-	return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '+' || c == '-' || c == '.';
+	if (c >= '0' && c <= '9')
+		return true;
+	if ((c | 0x20) >= 'a' && (c | 0x20) <= 'z')
+		return true;
+	return c == '+' || c == '-' || c == '.';
 }
 
 static rc_bytes
@@ -219,7 +229,9 @@ json_read_value(json_parser *p, int depth)
 		node.span = (int32_t) (RC_COUNT(*p->nodes, rc_json_node) - index);
 		RC_ITEMS(*p->nodes, rc_json_node)[index] = node;
 	}
-	return p->in.failed ? rc_bytes_of(NULL, 0) : consumed_since(&p->in, from);
+	if (p->in.failed)
+		return rc_bytes_of(NULL, 0);
+	return consumed_since(&p->in, from);
 }
 
 /* Returns whether the rest of the input is one well-formed value. */
@@ -392,8 +404,10 @@ xml_skip_attributes(rc_reader *r)
 
 		if (c == '>')
 			return true;
-		if (c == '"' || c == '\'')
-			skip_past(r, c == '"' ? "\"" : "'");
+		if (c == '"')
+			skip_past(r, "\"");
+		else if (c == '\'')
+			skip_past(r, "'");
 	}
 	return false;
 }
@@ -466,8 +480,11 @@ xml_decode_entity_reference(rc_reader *r, rc_buf *out)
 	from = r->at;
 	skip_characters_in_set(r, "0123456789abcdefABCDEF");
 	digits = consumed_since(r, from);
-	return rc_reader_skip_if_next(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) &&
-		put_utf8(out, c);
+	if (!rc_reader_skip_if_next(r, ";"))
+		return false;
+	if (is_hex)
+		return parse_hex(digits, &c) && put_utf8(out, c);
+	return rc_text_number(digits, &c) && put_utf8(out, c);
 }
 
 bool

@@ -71,9 +71,14 @@ put_vint(rc_buf *out, int number)
 	uint64_t	magnitude = (uint64_t) (number < 0 ? ~number : number);
 	int			width = 0;
 
-	while ((number < -112 || number > 127) && magnitude >> 8 * width != 0)
+	if (number >= -112 && number <= 127)
+	{
+		rc_buf_put_u8(out, (uint8_t) number);
+		return;
+	}
+	while (magnitude >> 8 * width != 0)
 		width++;
-	rc_buf_put_u8(out, (uint8_t) (width == 0 ? number : (number < 0 ? -120 : -112) - width));
+	rc_buf_put_u8(out, (uint8_t) ((number < 0 ? -120 : -112) - width));
 	put_big_endian_number(out, magnitude, width);
 }
 
@@ -87,7 +92,15 @@ put_length_prefixed(rc_buf *out, rc_bytes bytes)
 static void
 put_bit_set(rc_buf *out, uint64_t bits, size_t capacity)
 {
-	put_big_endian_number(out, bits, capacity <= 8 ? 1 : capacity <= 16 ? 2 : capacity <= 32 ? 4 : 8);
+	int			width = 8;
+
+	if (capacity <= 8)
+		width = 1;
+	else if (capacity <= 16)
+		width = 2;
+	else if (capacity <= 32)
+		width = 4;
+	put_big_endian_number(out, bits, width);
 }
 
 /* ---- the table's row key ---- */

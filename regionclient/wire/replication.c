@@ -74,6 +74,15 @@ is_valid_table_or_region_name(rc_bytes name)
 	return name.len > 0 && name.len <= MAX_TABLE_NAME_LENGTH && memchr(name.data, '\0', name.len) == NULL;
 }
 
+static bool
+parse_wal_key(rc_bytes key, wal_entry *e)
+{
+	return rc_field_find_bytes(key, WAL_KEY_REGION_FIELD, &e->header.region) &&
+		rc_field_find_bytes(key, WAL_KEY_TABLE_FIELD, &e->header.table) &&
+		rc_field_find_varint(key, WAL_KEY_SEQUENCE_FIELD, &e->header.sequence) &&
+		rc_field_find_varint(key, WAL_KEY_WRITE_TIME_FIELD, &e->header.written);
+}
+
 /* Parses a WALEntry, and consumes its cells from the start of *block. */
 static bool
 parse_wal_entry(rc_bytes message, rc_bytes *block, wal_entry *e)
@@ -86,11 +95,9 @@ parse_wal_entry(rc_bytes message, rc_bytes *block, wal_entry *e)
 	*e = (wal_entry) {.cells = *block};
 	if (!rc_field_find_bytes(message, WAL_ENTRY_KEY_FIELD, &key) ||
 		!rc_field_find_varint(message, WAL_ENTRY_CELL_COUNT_FIELD, &ncells) ||
-		!rc_field_find_bytes(message, WAL_ENTRY_INLINE_CELLS_FIELD, &own) || own.len > 0 ||
-		!rc_field_find_bytes(key, WAL_KEY_REGION_FIELD, &e->header.region) ||
-		!rc_field_find_bytes(key, WAL_KEY_TABLE_FIELD, &e->header.table) ||
-		!rc_field_find_varint(key, WAL_KEY_SEQUENCE_FIELD, &e->header.sequence) ||
-		!rc_field_find_varint(key, WAL_KEY_WRITE_TIME_FIELD, &e->header.written))
+		!rc_field_find_bytes(message, WAL_ENTRY_INLINE_CELLS_FIELD, &own))
+		return false;
+	if (own.len > 0 || !parse_wal_key(key, e))
 		return false;
 	for (; ncells > 0; ncells--)
 		if (!rc_cell_read(block, &cell))

@@ -34,8 +34,10 @@ rc_served_call_read(rc_bytes frame, rc_served_call *call)
 	call->request = rc_reader_delimited(&r);
 	if (r.failed || !rc_field_find_varint(header, HEADER_CALL_ID_FIELD, &id) ||
 		!rc_field_find_bytes(header, HEADER_METHOD_NAME_FIELD, &call->method) ||
-		!rc_field_find_bytes(header, HEADER_CELL_BLOCK_META_FIELD, &meta) ||
-		!rc_field_find_varint(meta, CELL_BLOCK_LENGTH_FIELD, &length) || length != rc_reader_left(&r))
+		!rc_field_find_bytes(header, HEADER_CELL_BLOCK_META_FIELD, &meta))
+		return false;
+	/* The cell block must be exactly the rest of the frame. */
+	if (!rc_field_find_varint(meta, CELL_BLOCK_LENGTH_FIELD, &length) || length != rc_reader_left(&r))
 		return false;
 	call->id = (uint32_t) id;
 	call->cells = rc_reader_bytes(&r, length);

@@ -36,8 +36,9 @@ rc_table_name_bare(rc_bytes table)
 {
 	size_t		skip = strlen("default:");
 
-	return table.len > skip && memcmp(table.data, "default:", skip) == 0 ?
-		rc_bytes_of(table.data + skip, table.len - skip) : table;
+	if (table.len > skip && memcmp(table.data, "default:", skip) == 0)
+		return rc_bytes_of(table.data + skip, table.len - skip);
+	return table;
 }
 
 /* Fills in a TableName from "table" or "namespace:table".  The message points into that string. */
@@ -45,12 +46,21 @@ static inline void
 rc_table_name_set(Htable__Wire__TableName *message, rc_bytes table)
 {
 	const uint8_t *colon = table.len > 0 ? memchr(table.data, ':', table.len) : NULL;
-	size_t		len = colon ? (size_t) (colon - table.data) : 0;
 
 	htable__wire__table_name__init(message);
 	message->has_namespace_ = message->has_qualifier = true;
-	message->namespace_ = rc_binary_data(colon ? rc_bytes_of(table.data, len) : rc_bytes_cstr("default"));
-	message->qualifier = rc_binary_data(colon ? rc_bytes_of(colon + 1, table.len - len - 1) : table);
+	if (colon != NULL)
+	{
+		size_t		len = (size_t) (colon - table.data);
+
+		message->namespace_ = rc_binary_data(rc_bytes_of(table.data, len));
+		message->qualifier = rc_binary_data(rc_bytes_of(colon + 1, table.len - len - 1));
+	}
+	else
+	{
+		message->namespace_ = rc_binary_data(rc_bytes_cstr("default"));
+		message->qualifier = rc_binary_data(table);
+	}
 }
 
 /* Appends a TableName as a field. */
