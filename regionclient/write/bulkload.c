@@ -185,6 +185,18 @@ is_in_flight(const rc_region_call *rpc)
 	return rpc->call != NULL && !rpc->call->done;
 }
 
+static void
+await_call_in_flight(rc_bulkload *load, const rc_region_call *rpc, int64_t until)
+{
+	rc_error	ignored;
+
+	while (is_in_flight(rpc) && rc_client_now(load->cluster) < until && rc_bulk_cleanup_may_wait(load, &ignored))
+	{
+		rc_client_want(load->cluster, until, RC_WAIT_WRITE);
+		rc_client_wait(load->cluster, &ignored);
+	}
+}
+
 /*
  * Waits for the calls in flight.  A BulkLoadHFile that runs while the staging directory is removed would recreate it,
  * or load only some families.  An interrupted PrepareBulkLoad has yet to report which directory it created.
@@ -195,13 +207,9 @@ await_calls_in_flight(rc_bulkload *load, int64_t until)
 	const rc_call *prepare = load->control.call;
 	rc_error	ignored;
 
-	for (int i = 0; i <= RC_BULK_MAX_CONCURRENT_LOADS; i++)
-		while (is_in_flight(i < RC_BULK_MAX_CONCURRENT_LOADS ? &load->lanes[i].rpc : &load->control) &&
-			   rc_client_now(load->cluster) < until && rc_bulk_cleanup_may_wait(load, &ignored))
-		{
-			rc_client_want(load->cluster, until, RC_WAIT_WRITE);
-			rc_client_wait(load->cluster, &ignored);
-		}
+	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
+		await_call_in_flight(load, &load->lanes[i].rpc, until);
+	await_call_in_flight(load, &load->control, until);
 	if (prepare != NULL && prepare->done && prepare->status == RC_OK)
 		save_bulk_token(load, &ignored);
 	reset_region_call(&load->control);

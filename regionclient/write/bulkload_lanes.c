@@ -178,7 +178,11 @@ process_load_response(rc_bulkload *load, rc_bulk_request_slot *lane, rc_error *e
 		return retry_or_restage_failed_load(load, lane, err);
 	restart_load_request_timeouts(load);
 	if (rc_bulk_parse_load_response(lane->rpc.call->response.message, &loaded))
-		return loaded ? mark_piece_loaded(load, lane) : retry_after_not_loaded(load, lane, err);
+	{
+		if (loaded)
+			return mark_piece_loaded(load, lane);
+		return retry_after_not_loaded(load, lane, err);
+	}
 	lane->piece->may_be_loaded = true;
 	set_piece_state(lane, RC_BULK_RESTAGE);
 	return rc_region_blame(lane->rpc.region, "response to BulkLoadHFile", err);
@@ -247,7 +251,9 @@ load_call_deadline(const rc_client *client, uint64_t bytes)
 	int64_t		expires = rc_client_now(client) + client->config.operation_timeout +
 		(int64_t) (bytes / ASSUMED_SERVER_COPY_BYTES_PER_MS);
 
-	return client->deadline != 0 && client->deadline < expires ? client->deadline : expires;
+	if (client->deadline != 0 && client->deadline < expires)
+		return client->deadline;
+	return expires;
 }
 
 static rc_status
@@ -294,10 +300,14 @@ step_load_request(rc_bulkload *load, rc_bulk_request_slot *lane, bool *waits, rc
 		status = rc_locate_step(&lane->rpc.locate, rc_buf_bytes(&load->table), lane->piece->first_row, RC_LOCATE_AT,
 								&lane->rpc.retry, &lane->rpc.region, err);
 		*waits = status == RC_AGAIN;
-		return status == RC_OK ? check_piece_fits_region(load, lane, err) : status;
+		if (status != RC_OK)
+			return status;
+		return check_piece_fits_region(load, lane, err);
 	}
 	*waits = !server_has_capacity(load, lane->rpc.region->server);
-	return *waits ? RC_AGAIN : send_load_request_for_piece(load, lane, err);
+	if (*waits)
+		return RC_AGAIN;
+	return send_load_request_for_piece(load, lane, err);
 }
 
 /*
@@ -327,7 +337,9 @@ next_staged_piece(rc_bulkload *load, rc_bulk_region_files *pieces, size_t n)
 {
 	while (load->next < n && pieces[load->next].state != RC_BULK_STAGED)
 		load->next++;
-	return load->next < n && load->failure.status == RC_OK ? &pieces[load->next++] : NULL;
+	if (load->next >= n || load->failure.status != RC_OK)
+		return NULL;
+	return &pieces[load->next++];
 }
 
 /* Runs all concurrent region loads until they block. Returns whether any is still unfinished. */
@@ -358,9 +370,11 @@ static void
 begin_round_of_load_requests(rc_bulkload *load)
 {
 	uint64_t	losing = load->lost_in_round != 0 ? load->round - load->lost_in_round : 0;
-	int64_t		pause = losing > 0 && losing < MAX_LOST_RESPONSE_ROUNDS ? LOST_RESPONSE_FIRST_BACKOFF_MS << losing : 0;
+	int64_t		pause = 0;
 	int64_t		most = load->cluster->config.operation_timeout / 4;
 
+	if (losing > 0 && losing < MAX_LOST_RESPONSE_ROUNDS)
+		pause = LOST_RESPONSE_FIRST_BACKOFF_MS << losing;
 	load->round++;
 	load->next = 0;
 	load->failure.status = RC_OK;

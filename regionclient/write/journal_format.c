@@ -87,16 +87,21 @@ rc_journal_encode_header(const rc_journal_entry *entry)
 {
 	uint8_t    *at = store_big_endian(store_big_endian(entry->data, JOURNAL_MAGIC, 4), JOURNAL_FORMAT_VERSION, 4);
 	uint8_t    *body = entry->data + RC_JOURNAL_HEADER_SIZE;
+	uint8_t		flags = 0;
 
+	if (entry->xid_is_durable)
+		flags |= FLAG_XID_IS_DURABLE;
 	if (entry->run != 0)
+	{
+		flags |= FLAG_HAS_RUN;
 		store_big_endian(body, entry->run, RC_JOURNAL_RUN_SIZE);
+	}
 	at = store_big_endian(at, (uint64_t) entry->time, 8);
 	at = store_big_endian(at, entry->database, 4);
 	at = store_big_endian(at, entry->role, 4);
 	at = store_big_endian(at, entry->origin, 8);
 	at = store_big_endian(at, entry->xid, 8);
-	at = store_big_endian(at, (entry->xid_is_durable ? FLAG_XID_IS_DURABLE : 0) | (entry->run != 0 ? FLAG_HAS_RUN : 0),
-						  1);
+	at = store_big_endian(at, flags, 1);
 	at = store_big_endian(at, entry->nitems, 4);
 	at = store_big_endian(at, entry->body_size, 4);
 	at = store_big_endian(at, extend_crc32(0, body, entry->body_size), 4);

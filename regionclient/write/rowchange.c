@@ -86,9 +86,14 @@ provisional_timestamp(const rc_netrow *change)
 static bool
 earlier_cell_stays_visible(const rc_net_cell *old, const rc_net_cell *new)
 {
-	if (old->value.data == NULL)
-		return new->timestamp >= 0 && (old->timestamp < 0 ? new->value.data == NULL : old->timestamp > new->timestamp);
-	return net_has_older_explicit_time(new, net_cell_timestamp(old));
+	if (old->value.data != NULL)
+		return net_has_older_explicit_time(new, net_cell_timestamp(old));
+	/* The earlier change is a delete. */
+	if (new->timestamp < 0)
+		return false;
+	if (old->timestamp < 0)
+		return new->value.data == NULL;
+	return old->timestamp > new->timestamp;
 }
 
 /*
@@ -113,18 +118,26 @@ merge_changed_cells(const rc_host *host, const rc_netrow *before, const rc_netro
 	{
 		const rc_net_cell *old = &before->cells[i];
 		const rc_net_cell *new = &change->cells[j];
-		int			cmp = i == before->ncells ? 1 : j == change->ncells ? -1 :
-			net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
+		int			cmp;
+		bool		must_cover;
+		bool		replaces_old;
+
+		if (i == before->ncells)
+			cmp = 1;
+		else if (j == change->ncells)
+			cmp = -1;
+		else
+			cmp = net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
 
 		/* A put that replaces a pending delete must hide the cell that was to be deleted. */
-		bool		must_cover = cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
+		must_cover = cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
 
 		i += cmp <= 0;
 		j += cmp >= 0;
 		after->exact |= must_cover;
-		if (cmp > 0 || (cmp == 0 &&
-						(knows_row || rc_netrow_has_family(&change->emptied, old->family) ||
-						 !earlier_cell_stays_visible(old, new))))
+		replaces_old = cmp == 0 &&
+			(knows_row || rc_netrow_has_family(&change->emptied, old->family) || !earlier_cell_stays_visible(old, new));
+		if (cmp > 0 || replaces_old)
 		{
 			cells[after->ncells] = *new;
 			must_cover |= cmp == 0 && old->shown != RC_TIMESTAMP_MAYBE_NOT_NEWEST;
@@ -213,9 +226,14 @@ rc_netrow_apply_to_stored(const rc_host *host, const rc_netrow *net, const rc_ro
 	{
 		const rc_cell *old = nstored > 0 ? &stored->cells[i] : NULL;
 		const rc_net_cell *new = &net->cells[j];
-		int			cmp = i == nstored ? 1 : j == net->ncells ? -1 :
-			net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
+		int			cmp;
 
+		if (i == nstored)
+			cmp = 1;
+		else if (j == net->ncells)
+			cmp = -1;
+		else
+			cmp = net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
 		i += cmp <= 0;
 		j += cmp >= 0;
 		if (cmp == 0 && net_has_older_explicit_time(new, (int64_t) old->timestamp) &&
@@ -310,7 +328,10 @@ rc_netrow_visible_of_raw_row(const rc_host *host, const rc_row *raw, rc_row *vis
 		{
 			family_deleted = -1;
 			/* A single-version read ends that column at its first entry, and so misses further family markers. */
-			unseen = cell->qualifier.len == 0 && cell->type != RC_CELL_DELETE_FAMILY ? time : -1;
+			if (cell->qualifier.len == 0 && cell->type != RC_CELL_DELETE_FAMILY)
+				unseen = time;
+			else
+				unseen = -1;
 			if (unseen - 1 > *newest_marker)
 				*newest_marker = unseen - 1;
 		}
@@ -375,8 +396,10 @@ make_delete_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers
 		if (new->value.data != NULL || new->timestamp < 0)
 			continue;
 		old = rc_net_find_stored(stored, new->family, new->qualifier);
-		time = stored == NULL || (old != NULL && (int64_t) old->timestamp >= new->timestamp) ?
-			new->timestamp : new->timestamp - 1;
+		if (stored == NULL || (old != NULL && (int64_t) old->timestamp >= new->timestamp))
+			time = new->timestamp;
+		else
+			time = new->timestamp - 1;
 		if (time >= 0)
 			markers[n++] = (rc_cell) {
 				.family = new->family,.qualifier = new->qualifier,.timestamp = (uint64_t) time,
@@ -402,7 +425,9 @@ timestamp_put_must_exceed(const rc_netrow *net, const rc_net_cell *cell, const r
 			rc_bytes_equal(markers[i].family, cell->family))
 			time = (int64_t) markers[i].timestamp;
 	/* For a future timestamp, the next millisecond may have been used before, and have a version delete marker. */
-	return time >= now && newest_marker > time && newest_marker < INT64_MAX - 1 ? newest_marker : time;
+	if (time >= now && newest_marker > time && newest_marker < INT64_MAX - 1)
+		return newest_marker;
+	return time;
 }
 
 /* Returns the newest timestamp of a family's stored cells, or -1 if it has none. */
@@ -427,18 +452,24 @@ rc_netrow_has_hidden_write(const rc_netrow *net, const rc_row *stored, int64_t n
 		const rc_net_cell *cell = &net->cells[i];
 		const rc_cell *old;
 		bool		emptied = rc_netrow_has_family(&net->emptied, cell->family);
+		bool		is_hidden;
 
 		if (emptied && (i == 0 || !rc_bytes_equal(cell->family, net->cells[i - 1].family)))
 			gone = newest_family_timestamp(stored, cell->family);
 		old = emptied ? NULL : rc_net_find_stored(stored, cell->family, cell->qualifier);
-		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) ||
-			cell->shown == RC_TIMESTAMP_MAYBE_NOT_NEWEST || rc_net_has_version_newer_than(net, cell))
+		/* A delete can be hidden only if it has its own timestamp, and the cell exists. */
+		if (cell->value.data == NULL && (cell->timestamp < 0 || old == NULL))
+			continue;
+		if (cell->shown == RC_TIMESTAMP_MAYBE_NOT_NEWEST || rc_net_has_version_newer_than(net, cell))
 			continue;
 		*by = old != NULL ? (int64_t) old->timestamp : newest_marker;
 		if (emptied && gone > *by)
 			*by = gone;
-		if (cell->timestamp < 0 ? *by >= INT64_MAX - 1 :
-			*by > cell->timestamp || (*by == cell->timestamp && old == NULL))
+		if (cell->timestamp < 0)
+			is_hidden = *by >= INT64_MAX - 1;
+		else
+			is_hidden = *by > cell->timestamp || (*by == cell->timestamp && old == NULL);
+		if (is_hidden)
 			return true;
 	}
 	return false;
@@ -458,8 +489,12 @@ rc_netrow_deletes_own_version(const rc_netrow *net, const rc_row *stored)
 		int64_t		column_marker = deletes_column ? (int64_t) old->timestamp : -1;
 
 		if (i == 0 || !rc_bytes_equal(version->family, net->versions[i - 1].family))
-			family_marker = rc_netrow_has_family(&net->emptied, version->family) ?
-				newest_family_timestamp(stored, version->family) : -1;
+		{
+			if (rc_netrow_has_family(&net->emptied, version->family))
+				family_marker = newest_family_timestamp(stored, version->family);
+			else
+				family_marker = -1;
+		}
 		if (version->value.data != NULL && (version->timestamp <= family_marker || version->timestamp <= column_marker))
 			return true;
 	}

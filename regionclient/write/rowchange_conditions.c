@@ -131,7 +131,8 @@ merge_column_condition(rc_net_compared *old, const rc_net_compared *new)
 
 	if (had && has)
 	{
-		old->since = old->since > new->since ? old->since : new->since;
+		if (new->since > old->since)
+			old->since = new->since;
 		return rc_bytes_equal(old->value, new->value);
 	}
 	if (had)
@@ -157,9 +158,14 @@ merge_column_value_conditions(const rc_host *host, const rc_netrow *before, cons
 	{
 		const rc_net_compared *old = &before->compared[i];
 		const rc_net_compared *new = &change->compared[j];
-		int			cmp = i == before->ncompared ? 1 : j == change->ncompared ? -1 :
-			net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
+		int			cmp;
 
+		if (i == before->ncompared)
+			cmp = 1;
+		else if (j == change->ncompared)
+			cmp = -1;
+		else
+			cmp = net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
 		i += cmp <= 0;
 		j += cmp >= 0;
 		if (cmp <= 0)

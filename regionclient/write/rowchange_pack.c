@@ -37,25 +37,57 @@ put_families(rc_buf *out, const rc_net_families *families)
 		put_length_and_bytes(out, families->names[i]);
 }
 
+static void
+put_value_length(rc_buf *out, rc_bytes value)
+{
+	rc_buf_put_u32(out, value.data == NULL ? ABSENT_VALUE_LENGTH_MARKER : (uint32_t) value.len);
+}
+
 /* Appends the three lengths, then the family and qualifier contiguously, then the value. */
 static void
 put_column_and_value(rc_buf *out, rc_bytes family, rc_bytes qualifier, rc_bytes value)
 {
 	rc_buf_put_u32(out, (uint32_t) family.len);
 	rc_buf_put_u32(out, (uint32_t) qualifier.len);
-	rc_buf_put_u32(out, value.data == NULL ? ABSENT_VALUE_LENGTH_MARKER : (uint32_t) value.len);
+	put_value_length(out, value);
 	rc_buf_put(out, family.data, family.len);
 	rc_buf_put(out, qualifier.data, qualifier.len);
 	rc_buf_put(out, value.data, value.len);
+}
+
+static uint8_t
+flags_of_row(const rc_netrow *net)
+{
+	uint8_t		flags = 0;
+
+	if (net->unchecked)
+		flags |= NETROW_FLAG_UNCHECKED;
+	if (net->contradicted)
+		flags |= NETROW_FLAG_CONTRADICTED;
+	if (net->exact)
+		flags |= NETROW_FLAG_EXACT;
+	return flags;
+}
+
+static uint8_t
+flags_of_version(const rc_net_version *version)
+{
+	uint8_t		flags = 0;
+
+	if (version->compared)
+		flags |= VERSION_FLAG_COMPARED;
+	if (version->is_first)
+		flags |= VERSION_FLAG_FIRST;
+	if (version->is_newest)
+		flags |= VERSION_FLAG_NEWEST;
+	return flags;
 }
 
 static void
 put_conditions(rc_buf *out, const rc_netrow *net)
 {
 	put_families(out, &net->absent);
-	rc_buf_put_u8(out,
-				  (net->unchecked ? NETROW_FLAG_UNCHECKED : 0) | (net->contradicted ? NETROW_FLAG_CONTRADICTED : 0) |
-				  (net->exact ? NETROW_FLAG_EXACT : 0));
+	rc_buf_put_u8(out, flags_of_row(net));
 	rc_buf_put_u32(out, (uint32_t) net->nexists);
 	for (size_t i = 0; i < net->nexists; i++)
 		put_families(out, &net->exists[i]);
@@ -108,9 +140,8 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
 		put_column_and_value(&out, version->family, version->qualifier, version->value);
 		rc_buf_put_u64(&out, (uint64_t) version->timestamp);
 		rc_buf_put_u64(&out, (uint64_t) version->ttl);
-		rc_buf_put_u8(&out, (version->compared ? VERSION_FLAG_COMPARED : 0) |
-					  (version->is_first ? VERSION_FLAG_FIRST : 0) | (version->is_newest ? VERSION_FLAG_NEWEST : 0));
-		rc_buf_put_u32(&out, version->seen.data == NULL ? ABSENT_VALUE_LENGTH_MARKER : (uint32_t) version->seen.len);
+		rc_buf_put_u8(&out, flags_of_version(version));
+		put_value_length(&out, version->seen);
 		rc_buf_put(&out, version->seen.data, version->seen.len);
 	}
 	put_conditions(&out, net);
@@ -149,7 +180,9 @@ read_families(const rc_host *host, rc_reader *in, rc_net_families *families)
 static rc_bytes
 read_value(rc_reader *in, uint32_t len)
 {
-	return len == ABSENT_VALUE_LENGTH_MARKER ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
+	if (len == ABSENT_VALUE_LENGTH_MARKER)
+		return rc_bytes_of(NULL, 0);
+	return rc_reader_bytes(in, len);
 }
 
 static void

@@ -97,8 +97,11 @@ rc_net_has_version_newer_than(const rc_netrow *net, const rc_net_cell *cell)
 static bool
 column_change_replaces_version(const rc_net_cell *cell, int64_t time)
 {
-	return cell != NULL &&
-		(cell->value.data == NULL ? !net_has_older_explicit_time(cell, time) : net_cell_timestamp(cell) == time);
+	if (cell == NULL)
+		return false;
+	if (cell->value.data == NULL)
+		return !net_has_older_explicit_time(cell, time);
+	return net_cell_timestamp(cell) == time;
 }
 
 /* Returns whether a later change deletes or overwrites this version through its column or family. */
@@ -144,9 +147,14 @@ rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_net
 	{
 		const rc_net_version *old = &before->versions[i];
 		const rc_net_version *new = &change->versions[j];
-		int			cmp = i == before->nversions ? 1 : j == change->nversions ? -1 :
-			compare_version_in_hbase_order(old, new->family, new->qualifier, new->timestamp);
+		int			cmp;
 
+		if (i == before->nversions)
+			cmp = 1;
+		else if (j == change->nversions)
+			cmp = -1;
+		else
+			cmp = compare_version_in_hbase_order(old, new->family, new->qualifier, new->timestamp);
 		i += cmp <= 0;
 		j += cmp >= 0;
 		if (cmp > 0)

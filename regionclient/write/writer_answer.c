@@ -166,9 +166,10 @@ read_atomic_result(rc_writer *writer, write_action *action, rc_multi_answer *ans
 	}
 	if (failed)
 		return true;
-	if (answer->has_processed)
-		record_verdict(action, answer->processed ? VERDICT_APPLIED : action->conditional ? VERDICT_REFUSED :
-					   VERDICT_INCONSISTENT);
+	if (answer->has_processed && answer->processed)
+		record_verdict(action, VERDICT_APPLIED);
+	else if (answer->has_processed)
+		record_verdict(action, action->conditional ? VERDICT_REFUSED : VERDICT_INCONSISTENT);
 	else if (any)
 		record_verdict(action, action->conditional ? VERDICT_UNTESTED : VERDICT_APPLIED);
 	return true;
@@ -228,7 +229,9 @@ how_much_may_be_applied(const write_part *part, const write_action *action, rc_s
 
 	if (!rc_status_lookup(status)->untouched)
 		return DOUBT_ALL;
-	return between && part->n > 1 && !action->nonce && !action->said_of_region ? DOUBT_PARTS : DOUBT_NONE;
+	if (between && part->n > 1 && !action->nonce && !action->said_of_region)
+		return DOUBT_PARTS;
+	return DOUBT_NONE;
 }
 
 static void
@@ -265,10 +268,11 @@ apply_verdict_to_action(rc_writer *writer, const write_part *part, write_action 
 	else if (said == VERDICT_UNTESTED)
 		finish_as_unknown(writer, action, RC_CONDITION_IGNORED,
 						  "response to Multi does not say whether the condition of a row held", failures);
+	else if (said == VERDICT_MISSING)
+		finish_as_unknown(writer, action, RC_PROTOCOL, "response to Multi has no result for a row", failures);
 	else
-		finish_as_unknown(writer, action, RC_PROTOCOL,
-						  said == VERDICT_MISSING ? "response to Multi has no result for a row" :
-				"response to Multi has results for a row that cannot be", failures);
+		finish_as_unknown(writer, action, RC_PROTOCOL, "response to Multi has results for a row that cannot be",
+						  failures);
 }
 
 /* Returns the first error that the response reports for the actions of one RegionAction, or NULL. */
@@ -347,9 +351,10 @@ apply_backpressure(rc_writer *writer, rc_bytes message)
 		double		p = pressure_from_region_load(&pressure);
 		double		pause = BACKOFF_AT_FULL_PRESSURE_MS * p * p * p * p;
 
+		if (pause > MAX_BACKPRESSURE_BACKOFF_MS)
+			pause = MAX_BACKPRESSURE_BACKOFF_MS;
 		if (pause >= 1)
-			rc_write_lane_rest(writer, region, now +
-							   (int64_t) (pause < MAX_BACKPRESSURE_BACKOFF_MS ? pause : MAX_BACKPRESSURE_BACKOFF_MS));
+			rc_write_lane_rest(writer, region, now + (int64_t) pause);
 	}
 }
 

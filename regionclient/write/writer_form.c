@@ -30,11 +30,13 @@ rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_l
 	/* An action that is alone in its region shares a Multi with those of other regions. */
 	if (write_joining(writer, action) != RC_JOIN_NEVER && write_joining(writer, action->next) != RC_JOIN_NEVER)
 	{
-		write_form	form = can != NULL ?
-			request_form_if_supported(can, RC_CAN_ENDPOINT_CONDITIONS, FORM_JOINT, needed) : FORM_JOINT;
+		write_form	form;
 
+		if (can == NULL)
+			return FORM_JOINT;
+		form = request_form_if_supported(can, RC_CAN_ENDPOINT_CONDITIONS, FORM_JOINT, needed);
 		if (form != FORM_NONE)
-			return can != NULL && writer->config.endpoint == RC_ENDPOINT_UNKNOWN ? FORM_UNKNOWN : form;
+			return writer->config.endpoint == RC_ENDPOINT_UNKNOWN ? FORM_UNKNOWN : form;
 	}
 	if (action->nmutations == 0)
 		return FORM_NEEDLESS;
@@ -43,8 +45,11 @@ rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_l
 	if (rc_capabilities_lack(can, RC_CAN_HBASE_2))
 		return request_form_if_supported(can, RC_CAN_HBASE_2, FORM_NONE, needed);
 	if (rc_capabilities_lack(can, RC_CAN_BATCH_CONDITIONS) && !action->increments)
-		return action->filtered ? request_form_if_supported(can, RC_CAN_FILTER_CONDITIONS, FORM_SINGLE, needed) :
-			FORM_SINGLE;
+	{
+		if (action->filtered)
+			return request_form_if_supported(can, RC_CAN_FILTER_CONDITIONS, FORM_SINGLE, needed);
+		return FORM_SINGLE;
+	}
 	/* Only its nonce keeps an Increment that may have been applied from being applied again. */
 	if (rc_capabilities_have(can, RC_CAN_BATCH_CONDITIONS) && action->doubtful && action->nonce && !action->resend)
 		return request_form_if_supported(can, RC_CAN_ATOMIC_NONCES, FORM_BATCH, needed);
@@ -84,11 +89,15 @@ rc_write_take_probes(rc_writer *writer)
 	for (write_target *target = writer->targets; target != NULL; target = target->next)
 	{
 		rc_call    *probe = target->probe;
+		bool		has_failed;
 
 		if (probe == NULL || !probe->done)
 			continue;
-		if (probe->probe == RC_CAN_ENDPOINT_CONDITIONS ? !rc_write_process_endpoint_probe(writer, probe) :
-			probe->status != RC_OK)
+		if (probe->probe == RC_CAN_ENDPOINT_CONDITIONS)
+			has_failed = !rc_write_process_endpoint_probe(writer, probe);
+		else
+			has_failed = probe->status != RC_OK;
+		if (has_failed)
 		{
 			rc_link_blame(writer->client, target->server->name.host, target->server->name.port, &probe->error);
 			rc_write_probe_failed(writer, target, target->probed, &probe->error);

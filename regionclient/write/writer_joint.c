@@ -43,7 +43,9 @@ rc_write_action_alloc(rc_writer *writer, size_t size)
 		size > ACTION_MEMORY_BLOCK_BYTES / 8)
 	{
 		action = host->alloc(host->ctx, size);
-		return action != NULL ? memset(action, 0, sizeof(*action)) : NULL;
+		if (action != NULL)
+			memset(action, 0, sizeof(*action));
+		return action;
 	}
 	if (writer->block == NULL || writer->block->used + size > ACTION_MEMORY_BLOCK_BYTES)
 		writer->block = rc_client_alloc(writer->client, sizeof(write_block) + ACTION_MEMORY_BLOCK_BYTES);
@@ -103,9 +105,10 @@ rc_write_joint_begins(rc_writer *writer, rc_bytes row)
 
 	if (writer->unplaced.first != NULL)
 		return false;
-	return lane == NULL || lane->list.n == 0 || lane->list.n >= RC_MUTATE_ROWS_CALL_MAX_ROWS ||
-		(lane->list.bytes > RC_MUTATE_ROWS_CALL_MAX_BYTES &&
-		 rc_write_joint_count(writer, lane, &writes) < lane->list.n);
+	if (lane == NULL || lane->list.n == 0 || lane->list.n >= RC_MUTATE_ROWS_CALL_MAX_ROWS)
+		return true;
+	return lane->list.bytes > RC_MUTATE_ROWS_CALL_MAX_BYTES &&
+		rc_write_joint_count(writer, lane, &writes) < lane->list.n;
 }
 
 bool

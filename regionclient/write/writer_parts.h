@@ -437,8 +437,9 @@ extern void rc_write_too_old(rc_writer *writer, const write_target *target, writ
 static inline rc_multi_row_call_mode
 write_joining(const rc_writer *writer, const write_action *action)
 {
-	return action == NULL || action->doubtful || writer->config.endpoint == RC_ENDPOINT_ABSENT ?
-		RC_JOIN_NEVER : action->joining;
+	if (action == NULL || action->doubtful || writer->config.endpoint == RC_ENDPOINT_ABSENT)
+		return RC_JOIN_NEVER;
+	return action->joining;
 }
 
 /* Returns whether a region's queue may still lack some of the actions that must be applied together. */
