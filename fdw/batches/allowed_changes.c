@@ -145,10 +145,11 @@ static void
 check_modification(const HtableModify *modify)
 {
 	const HtableMapping *mapping = modify->mapping;
-	const Bitmapset *updated = modify->operation == CMD_DELETE ? NULL :
-		bms_union(ExecGetUpdatedCols(modify->relinfo, modify->estate),
-				  compat_updated_generated_columns(modify->relinfo, modify->estate));
+	const Bitmapset *updated = NULL;
 
+	if (modify->operation != CMD_DELETE)
+		updated = bms_union(ExecGetUpdatedCols(modify->relinfo, modify->estate),
+							compat_updated_generated_columns(modify->relinfo, modify->estate));
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		htable_refuse_batches("Its table does not have shape \"row\".");
 	htable_refuse_other_write_mode(modify->relinfo, HTABLE_WRITE_TRANSACTION);
@@ -209,8 +210,10 @@ writes_other_rows(Oid relid, int nkeys)
 	HtablePending *pending = htable_pending_find(GetForeignServerIdByRelId(relid), htable_hbase_table_of(relid));
 	HtableVisibleChange seen[CHANGES_PER_READ];
 	rc_bytes	from = htable_text_bytes("");
-	int			n = pending != NULL ? CHANGES_PER_READ : 0;
+	int			n = CHANGES_PER_READ;
 
+	if (pending == NULL)
+		return false;
 	while (n == CHANGES_PER_READ)
 	{
 		n = htable_pending_read_in_key_order(pending, from, from.len == 0, HTABLE_NEWEST, CHANGES_PER_READ, seen);

@@ -82,15 +82,13 @@ column_depends_on(ExpressionTest test, const Var *column, const List *queries)
 static bool
 depends_on(ExpressionTest test, Node *expression, const List *queries)
 {
-	ListCell   *lc;
-
 	check_stack_depth();
 	CHECK_FOR_INTERRUPTS();
 	for (int level = 0; level < list_length(queries); level++)
 	{
-		foreach(lc, pull_vars_of_level(expression, level))
+		foreach_ptr(const Var, column, pull_vars_of_level(expression, level))
 		{
-			if (column_depends_on(test, lfirst(lc), list_copy_tail(queries, level)))
+			if (column_depends_on(test, column, list_copy_tail(queries, level)))
 				return true;
 		}
 	}
@@ -101,13 +99,18 @@ depends_on(ExpressionTest test, Node *expression, const List *queries)
 
 /* Apart from two, PostgreSQL's own STABLE functions with arguments depend at most on the settings that casts use. */
 static bool
+function_is_like_cast(Oid function)
+{
+	if (function >= FirstNormalObjectId || func_volatile(function) != PROVOLATILE_STABLE)
+		return false;
+	return get_func_nargs(function) > 0 && strcmp(get_func_name(function), "age") != 0 &&
+		strcmp(get_func_name(function), "current_setting") != 0;
+}
+
+static bool
 function_may_vary(Oid function, void *unused)
 {
-	bool		is_like_cast = function < FirstNormalObjectId && func_volatile(function) == PROVOLATILE_STABLE &&
-		get_func_nargs(function) > 0 && strcmp(get_func_name(function), "age") != 0 &&
-		strcmp(get_func_name(function), "current_setting") != 0;
-
-	return func_volatile(function) != PROVOLATILE_IMMUTABLE && !is_like_cast;
+	return !function_is_like_cast(function) && func_volatile(function) != PROVOLATILE_IMMUTABLE;
 }
 
 static bool
@@ -139,8 +142,11 @@ key_may_vary(Query *insert)
 
 	if (insert->onConflict != NULL)
 		pull_varattnos((Node *) insert->onConflict->arbiterElems, insert->resultRelation, &keys);
-	for (int i = 0; mapping != NULL && mapping->options->shape == HTABLE_SHAPE_ROW && i < mapping->nkeys; i++)
-		keys = bms_add_member(keys, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
+	if (mapping != NULL && mapping->options->shape == HTABLE_SHAPE_ROW)
+	{
+		for (int i = 0; i < mapping->nkeys; i++)
+			keys = bms_add_member(keys, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
+	}
 	foreach_ptr(TargetEntry, entry, insert->targetList)
 	{
 		bool		is_key = keys == NULL || bms_is_member(entry->resno - FirstLowInvalidHeapAttributeNumber, keys);
@@ -156,18 +162,16 @@ static bool
 accumulates(const TargetEntry *assignment, Index target)
 {
 	List	   *choices = list_make1(assignment->expr);
-	ListCell   *lc;
 
 	if (IsA(assignment->expr, CoalesceExpr))
 		choices = ((CoalesceExpr *) assignment->expr)->args;
 	else if (IsA(assignment->expr, MinMaxExpr))
 		choices = ((MinMaxExpr *) assignment->expr)->args;
-	foreach(lc, choices)
+	foreach_ptr(Node, choice, choices)
 	{
-		const Var  *var = lfirst(lc);
-		bool		is_own_column = IsA(var, Var) && var->varattno == assignment->resno;
+		bool		is_own_column = IsA(choice, Var) && ((Var *) choice)->varattno == assignment->resno;
 
-		if (!is_own_column && bms_is_member(target, pull_varnos(NULL, lfirst(lc))))
+		if (!is_own_column && bms_is_member(target, pull_varnos(NULL, choice)))
 			return true;
 	}
 	return false;
@@ -178,15 +182,14 @@ is_repeatable(Query *insert, const List *tables)
 {
 	Oid			relid = rt_fetch(insert->resultRelation, insert->rtable)->relid;
 	bool		reads_target = list_member_oid(list_delete_oid(list_copy(tables), relid), relid);
-	ListCell   *lc;
 
 	if (reads_target || contain_volatile_functions_not_nextval((Node *) insert) || key_may_vary(insert))
 		return false;
 	if (insert->onConflict == NULL)
 		return true;
-	foreach(lc, insert->onConflict->onConflictSet)
+	foreach_ptr(const TargetEntry, assignment, insert->onConflict->onConflictSet)
 	{
-		if (accumulates(lfirst(lc), insert->resultRelation))
+		if (accumulates(assignment, insert->resultRelation))
 			return false;
 	}
 	return true;
@@ -270,12 +273,10 @@ check_query_above_files(const List *queries)
 static bool
 query_passes_records_on(const List *queries)
 {
-	ListCell   *lc;
-
 	check_stack_depth();
-	foreach(lc, ((const Query *) linitial(queries))->jointree->fromlist)
+	foreach_ptr(Node, from_item, ((const Query *) linitial(queries))->jointree->fromlist)
 	{
-		if (!item_passes_records_on(lfirst(lc), queries))
+		if (!item_passes_records_on(from_item, queries))
 			continue;
 		check_query_above_files(queries);
 		return true;
@@ -319,7 +320,9 @@ typedef struct Partitions
 static void
 note_insert_triggers(Partitions *partitions, Relation rel)
 {
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	if (rel->trigdesc == NULL)
+		return;
+	for (int i = 0; i < rel->trigdesc->numtriggers; i++)
 	{
 		const Trigger *trigger = &rel->trigdesc->triggers[i];
 
@@ -380,6 +383,8 @@ describe_load(const char *statement, Query *query)
 	HtableLoad	load = {statement};
 	Partitions	partitions = {0};
 	List	   *tables = NIL;
+	int			upserting_partitions;
+	bool		may_skip_conflicts;
 
 	(void) collect_tables((Node *) query, &tables);
 	load.server = GetForeignServer(GetForeignServerIdByRelId(find_table_of_files(query, tables)))->servername;
@@ -387,12 +392,13 @@ describe_load(const char *statement, Query *query)
 	load.is_local = partitions.foreign == 0;
 	load.is_empty = load.is_local && !partitions.has_pages;
 	load.is_bulk = partitions.bulk == partitions.all;
-	load.is_upsert = has_arbiter || (clause != NULL ? partitions.keyed : partitions.overwriting) == partitions.all;
+	upserting_partitions = clause != NULL ? partitions.keyed : partitions.overwriting;
+	load.is_upsert = has_arbiter || upserting_partitions == partitions.all;
 	load.is_repeatable = is_repeatable(query, tables) && !partitions.has_before_triggers;
 
 	/* DO NOTHING would keep a partition from overwriting, and a trigger from firing for the rows that are written. */
-	load.can_complete = load.is_repeatable && !partitions.has_triggers &&
-		(clause != NULL || load.is_upsert || partitions.overwriting == 0);
+	may_skip_conflicts = clause != NULL || load.is_upsert || partitions.overwriting == 0;
+	load.can_complete = load.is_repeatable && !partitions.has_triggers && may_skip_conflicts;
 	return load;
 }
 
@@ -406,7 +412,8 @@ htable_start_allowed_load(HtableLoad *load, bool completes)
 
 	if (OidIsValid(load->target) && (load->target != current.target || strcmp(load->server, current.server) != 0))
 		htable_refuse_batches("One of its tables has been replaced.");
-	current.server = OidIsValid(load->target) ? load->server : current.server;
+	if (OidIsValid(load->target))
+		current.server = load->server;
 	*load = current;
 	if (completes && query->onConflict == NULL && !load->is_upsert)
 	{

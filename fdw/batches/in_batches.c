@@ -338,7 +338,10 @@ change_all_batches(Call *call)
 
 		htable_progress_report("changing rows", call->run.rows_changed, call->run.rows_changed + left);
 		error = try_step(change_next_batch, call);
-		fruitless = call->run.rows_left < left ? 0 : fruitless + 1;
+		if (call->run.rows_left < left)
+			fruitless = 0;
+		else
+			fruitless++;
 		if (error != NULL && (!htable_is_worth_retrying(error) || fruitless > MAX_FRUITLESS_TRANSACTIONS))
 			ReThrowError(error);
 		if (!call->is_at_end && fruitless > MAX_FRUITLESS_TRANSACTIONS)
@@ -356,6 +359,7 @@ static void
 raise_if_rows_are_unknown(const Call *call)
 {
 	const HtableMapping *mapping = htable_mapping_make(call->target.relid);
+	const char *remedy = "Check these rows, and correct them yourself";
 	int64		unknown = 0;
 
 	for (HtableBatch batch = htable_first_batch(&call->run, 0, true); batch.nkeys > 0;
@@ -371,16 +375,15 @@ raise_if_rows_are_unknown(const Call *call)
 				 errdetail("Keys: %s.", keys->data)));
 		unknown += batch.nkeys;
 	}
-	if (unknown > 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
-				 errmsg("the outcome of the statement is unknown for %lld of its rows", (long long) unknown),
-				 errdetail("All others are changed. The warnings and the table htable_batch_keys have the keys."),
-				 errhint("%s. %s",
-						 call->entries != NIL ?
-						 "Give the run up, and then repair its entry in the view htable_incomplete_commits" :
-						 "Check these rows, and correct them yourself",
-						 how_to_give_up(&call->run))));
+	if (unknown == 0)
+		return;
+	if (call->entries != NIL)
+		remedy = "Give the run up, and then repair its entry in the view htable_incomplete_commits";
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+			 errmsg("the outcome of the statement is unknown for %lld of its rows", (long long) unknown),
+			 errdetail("All others are changed. The warnings and the table htable_batch_keys have the keys."),
+			 errhint("%s. %s", remedy, how_to_give_up(&call->run))));
 }
 
 static void
@@ -393,7 +396,7 @@ give_up_run(void *call)
 static void
 rethrow_with_state_of_run(Call *call, ErrorData *error)
 {
-	bool		keeps_hint = error->hint != NULL && error->sqlerrcode != ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN;
+	const char *own_hint = "";
 
 	if (call->run.id == 0)
 		ReThrowError(error);
@@ -402,10 +405,11 @@ rethrow_with_state_of_run(Call *call, ErrorData *error)
 		take_step(give_up_run, call);
 		ReThrowError(error);
 	}
-	error->hint = psprintf("%s%sThe run has changed " INT64_FORMAT " rows, and has " INT64_FORMAT " left. "
+	if (error->hint != NULL && error->sqlerrcode != ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN)
+		own_hint = psprintf("%s ", error->hint);
+	error->hint = psprintf("%sThe run has changed " INT64_FORMAT " rows, and has " INT64_FORMAT " left. "
 						   "To continue, repeat the CALL with resume => true. %s",
-						   keeps_hint ? error->hint : "", keeps_hint ? " " : "", call->run.rows_changed,
-						   call->run.rows_left, how_to_give_up(&call->run));
+						   own_hint, call->run.rows_changed, call->run.rows_left, how_to_give_up(&call->run));
 	ReThrowError(error);
 }
 

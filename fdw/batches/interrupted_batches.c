@@ -48,9 +48,9 @@ htable_journal_entries_of_run(const HtableRun *run)
 void
 htable_remove_entries_of_run(const HtableRun *run)
 {
-	foreach_ptr(int64, item, htable_journal_entries_of_run(run))
+	foreach_ptr(int64, entry_id, htable_journal_entries_of_run(run))
 	{
-		const HtableIncompleteCommit *kept = htable_journal_read_entry(*item, true);
+		const HtableIncompleteCommit *kept = htable_journal_read_entry(*entry_id, true);
 
 		if (kept != NULL)
 			htable_journal_remove(kept);
@@ -74,11 +74,10 @@ static bool
 needs_operator(const List *rows, const HtableBatchTarget *target)
 {
 	const char *table_name = htable_hbase_table_of(target->relid);
-	const ListCell *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(const HtableJournalRow, row, rows)
 	{
-		if (writes_anything(lfirst(lc)) && !writes_table(lfirst(lc), table_name))
+		if (writes_anything(row) && !writes_table(row, table_name))
 			return true;
 	}
 	return target->is_exclusive;

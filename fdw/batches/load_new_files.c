@@ -128,8 +128,10 @@ end_interrupted_runs(void *arg)
 static const char *
 join_lines(const char *first, const char *second)
 {
-	if (first == NULL || second == NULL)
-		return first != NULL ? first : second;
+	if (first == NULL)
+		return second;
+	if (second == NULL)
+		return first;
 	return psprintf("%s\n%s", first, second);
 }
 
@@ -223,12 +225,11 @@ insert_group(void *arg)
 	Call	   *call = arg;
 	const HtableUnloadedFile *first = linitial(call->group);
 	QueryDesc  *desc;
-	ListCell   *lc;
 
 	htable_current_batch = (HtableCurrentBatch) {call->run.id,.reads_files = true,.files = call->group};
 	desc = htable_start_allowed_load(&call->load, first->is_interrupted);
-	foreach(lc, call->group)
-		refuse_to_load_rows_twice(&call->load, lfirst(lc));
+	foreach_ptr(const HtableUnloadedFile, file, call->group)
+		refuse_to_load_rows_twice(&call->load, file);
 	call->rows_of_group = htable_end_batch_statement(desc, true);
 	htable_log_loaded_files(&call->load, call->group);
 	/* If the run has been given up, the journal would not keep this COMMIT for it. */
@@ -298,7 +299,9 @@ end_of_group(const Call *call, int first)
 	uint64		bytes = head->entry.size;
 	int			end = first + 1;
 
-	for (; end < Min(list_length(call->files), first + MAX_GROUP_FILES) && !head->has_failed; end++)
+	if (head->has_failed)
+		return end;
+	for (; end < Min(list_length(call->files), first + MAX_GROUP_FILES); end++)
 	{
 		const HtableUnloadedFile *file = list_nth(call->files, end);
 

@@ -31,8 +31,9 @@ lock_table(const char *name, int ncolumns)
 {
 	Relation	table = htable_require_extension_table(name, ncolumns, RowExclusiveLock);
 	const char *qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(table)), name);
+	int			ntriggers = table->trigdesc != NULL ? table->trigdesc->numtriggers : 0;
 
-	for (int i = 0; table->trigdesc != NULL && i < table->trigdesc->numtriggers; i++)
+	for (int i = 0; i < ntriggers; i++)
 	{
 		if (!table->trigdesc->triggers[i].tgisinternal)
 			ereport(ERROR,
@@ -104,7 +105,9 @@ htable_find_run(Oid target, const char *statement)
 											{OIDOID, ObjectIdGetDatum(GetUserId())},
 											HTABLE_TEXT(htable_hbase_table_of(target))));
 
-	return runs != NIL ? *(HtableRun *) linitial(runs) : (HtableRun) {0};
+	if (runs == NIL)
+		return (HtableRun) {0};
+	return *(HtableRun *) linitial(runs);
 }
 
 List *
@@ -116,8 +119,9 @@ htable_find_runs_of_loads(Oid target)
 char *
 htable_origin_of_run(Oid target)
 {
-	return psprintf("%s " UINT64_FORMAT " %u %u " INT64_FORMAT,
-					htable_is_hbase_foreign_table(target) ? htable_hbase_table_of(target) : "", GetSystemIdentifier(),
+	const char *table_name = htable_is_hbase_foreign_table(target) ? htable_hbase_table_of(target) : "";
+
+	return psprintf("%s " UINT64_FORMAT " %u %u " INT64_FORMAT, table_name, GetSystemIdentifier(),
 					MyDatabaseId, GetWALInsertionTimeLine(), htable_directory_copied_at());
 }
 
@@ -168,12 +172,11 @@ void
 htable_add_batch(HtableRun *run, const List *keys, bool is_unknown)
 {
 	ArrayBuildState *array = initArrayResult(BYTEAOID, CurrentMemoryContext, false);
-	const ListCell *lc;
 
 	if (keys == NIL)
 		return;
-	foreach(lc, keys)
-		accumArrayResult(array, PointerGetDatum(lfirst(lc)), false, BYTEAOID, CurrentMemoryContext);
+	foreach_ptr(bytea, key, keys)
+		accumArrayResult(array, PointerGetDatum(key), false, BYTEAOID, CurrentMemoryContext);
 	(void) execute(psprintf("INSERT INTO %s VALUES ($1, $2, $3, $4)", KEYS),
 				   HTABLE_PARAMETERS(BIGINT(run->id), BIGINT(++run->last_batch), {BOOLOID, BoolGetDatum(is_unknown)},
 							  {BYTEAARRAYOID, makeArrayResult(array, CurrentMemoryContext)}));

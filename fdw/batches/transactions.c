@@ -158,13 +158,17 @@ htable_execute_with(const char *sql, const HtableParameter *parameters)
 	if (SPI_execute_with_args(sql, n, types, values, NULL, false, 0) < 0)
 		elog(ERROR, "could not execute \"%s\"", sql);
 	MemoryContextSwitchTo(caller);
-	for (uint64 i = 0; SPI_tuptable != NULL && i < SPI_processed; i++)
+	if (SPI_tuptable != NULL)
 	{
 		TupleDesc	columns = SPI_tuptable->tupdesc;
-		Datum	   *row = palloc_array(Datum, columns->natts);
 
-		heap_deform_tuple(heap_copytuple(SPI_tuptable->vals[i]), columns, row, palloc_array(bool, columns->natts));
-		rows = lappend(rows, row);
+		for (uint64 i = 0; i < SPI_processed; i++)
+		{
+			Datum	   *row = palloc_array(Datum, columns->natts);
+
+			heap_deform_tuple(heap_copytuple(SPI_tuptable->vals[i]), columns, row, palloc_array(bool, columns->natts));
+			rows = lappend(rows, row);
+		}
 	}
 	SPI_finish();
 	AtEOXact_GUC(false, level);
