@@ -51,6 +51,14 @@ add_cell_to_decode(HtableDecoder *decoder, HtableColumn *column, int index)
 	decoder->wanted_bits |= htable_qualifier_bit(column->qualifier);
 }
 
+/* Can a cell's qualifier raise an error because it is no value of the column's type? */
+static bool
+qualifier_may_be_rejected(const HtableColumn *column)
+{
+	return column->on_bad == HTABLE_ON_BAD_ERROR &&
+		column->typid != TEXTOID && column->typid != VARCHAROID && column->typid != BYTEAOID;
+}
+
 /*
  * A table with one SQL row per version looks for every declared cell, since a timestamp in any of them yields a row.
  * Cells that the query does not use are located but not decoded (index -1).
@@ -73,8 +81,7 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 		if (column == NULL)
 			continue;
 		/* A cell with a qualifier of another type must not count as a row, whatever the query uses of it. */
-		wanted |= column == mapping->qualifier && column->on_bad == HTABLE_ON_BAD_ERROR &&
-			column->typid != TEXTOID && column->typid != VARCHAROID && column->typid != BYTEAOID;
+		wanted |= column == mapping->qualifier && qualifier_may_be_rejected(column);
 		if (wanted)
 			decoder->attnos = bms_add_member(decoder->attnos, i + 1);
 		if (wanted && column->codec != NULL && htable_codec_finer_unit(column->codec) != NULL)
@@ -165,9 +172,10 @@ decode_error_context(void *arg)
 {
 	HtableDecoder *decoder = arg;
 	StringInfoData key;
-	rc_bytes	bytes = !decoder->withholds_key ? decoder->row->key :
-		(rc_bytes) {(const uint8_t *) HTABLE_KEY_WITHHELD, strlen(HTABLE_KEY_WITHHELD)};
+	rc_bytes	bytes = {(const uint8_t *) HTABLE_KEY_WITHHELD, strlen(HTABLE_KEY_WITHHELD)};
 
+	if (!decoder->withholds_key)
+		bytes = decoder->row->key;
 	initStringInfo(&key);
 	for (size_t i = 0; i < Min(bytes.len, 100); i++)
 	{
@@ -191,12 +199,10 @@ decode_error_context(void *arg)
 static void
 rethrow_error_without_value(const HtableDecoder *decoder)
 {
-	const HtableColumn *column = decoder->decoding;
 	ErrorData  *error;
 	int			category;
 
-	if (column == NULL || column->kind == HTABLE_COLUMN_KEY ? !decoder->withholds_key :
-		!bms_is_member(column->attnum, decoder->unreadable))
+	if (!htable_decoder_withholds_value(decoder))
 		return;
 	error = CopyErrorData();
 	category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
@@ -219,8 +225,10 @@ decode_by_table_shape(HtableDecoder *decoder, TupleTableSlot *slot)
 	}
 	if (decoder->mapping->options->shape == HTABLE_SHAPE_ROW)
 		return htable_shape_row_store(decoder, slot);
-	decoder->has_more = decoder->mapping->options->shape == HTABLE_SHAPE_VERSIONS ?
-		htable_shape_versions_store(decoder, slot) : htable_shape_cells_store(decoder, slot);
+	if (decoder->mapping->options->shape == HTABLE_SHAPE_VERSIONS)
+		decoder->has_more = htable_shape_versions_store(decoder, slot);
+	else
+		decoder->has_more = htable_shape_cells_store(decoder, slot);
 	return decoder->has_more;
 }
 
@@ -255,8 +263,10 @@ htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
 	decoder->has_more = false;
 	ExecClearTuple(slot);
 	error_context_stack = &callback;
-	found = likely(decoder->unreadable == NULL) ? decode_by_table_shape(decoder, slot) :
-		decode_hiding_values_in_errors(decoder, slot);
+	if (likely(decoder->unreadable == NULL))
+		found = decode_by_table_shape(decoder, slot);
+	else
+		found = decode_hiding_values_in_errors(decoder, slot);
 	if (found && decoder->unix_times != NIL)
 		htable_check_units_of_values(decoder, slot);
 	if (unlikely(decoder->misread_time.attnum != 0) && !decoder->tolerates_misread_time)
@@ -305,9 +315,9 @@ row_without_expired_cells(HtableDecoder *decoder, const rc_row *row)
 void
 htable_decoder_load(HtableDecoder *decoder, const rc_row *row)
 {
-	htable_decoder_load_unexpired_row(decoder,
-									  likely(decoder->mapping->row_ttl == 0) || row->ncells == 0 ? row :
-									  row_without_expired_cells(decoder, row));
+	if (unlikely(decoder->mapping->row_ttl != 0) && row->ncells > 0)
+		row = row_without_expired_cells(decoder, row);
+	htable_decoder_load_unexpired_row(decoder, row);
 }
 
 void

@@ -136,6 +136,17 @@ extern void htable_decoder_report(HtableDecoder *decoder);
 /* Reports decoder->misread_time, if it is set, and resets it.  As an error it has the SQLSTATE 22008. */
 extern void htable_report_misread_time(HtableDecoder *decoder, int elevel);
 
+/* Must errors hide the bytes that are being decoded?  Outside any column, these are the row key's. */
+static inline bool
+htable_decoder_withholds_value(const HtableDecoder *decoder)
+{
+	const HtableColumn *column = decoder->decoding;
+
+	if (column == NULL || column->kind == HTABLE_COLUMN_KEY)
+		return decoder->withholds_key;
+	return bms_is_member(column->attnum, decoder->unreadable);
+}
+
 /*
  * Adds a hint to the decoding error that is being reported, if the bytes suggest another type or encoding for the
  * column, or if the decoder suggests repairs.

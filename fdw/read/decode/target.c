@@ -19,7 +19,8 @@ merge_duplicate_cells(HtableTargetRel *target)
 
 		if (last != NULL && htable_column_order(last, cell) == 0)
 		{
-			last->column = last->column != NULL ? last->column : cell->column;
+			if (last->column == NULL)
+				last->column = cell->column;
 			last->compared = last->compared || cell->compared;
 			last->written = last->written || cell->written;
 			last->keeps_spelling = last->keeps_spelling || cell->keeps_spelling;
@@ -68,39 +69,44 @@ add_column_if_compared_or_written(HtableTargetRel *target, const HtableColumn *c
 		target->values = target->values || cell.compared;
 }
 
+static void
+add_written_cell_without_column(HtableTargetRel *target, rc_bytes family, rc_bytes qualifier)
+{
+	target->cells[target->ncells++] = (HtableTargetCell) {family, qualifier, NULL, false, true};
+}
+
 HtableTargetRel *
 htable_target_make(const HtableMapping *mapping, List *planned)
 {
 	HtableTargetRel *target = palloc0(sizeof(HtableTargetRel));
 	List	   *members = lfourth(planned);
 	int			capacity = mapping->natts + 1 + list_length(mapping->dropped_cells);
-	ListCell   *lc;
 
 	target->operation = intVal(linitial(planned));
-	foreach_int(number, (List *) lsecond(planned))
-		target->compared = bms_add_member(target->compared, number);
-	foreach_int(number, (List *) lthird(planned))
-		target->written = bms_add_member(target->written, number);
-	foreach_int(number, (List *) list_nth(planned, 4))
-		target->read = bms_add_member(target->read, number);
-	foreach(lc, members)
-		capacity += list_length(lfirst(lc));
+	foreach_int(attnum, (List *) lsecond(planned))
+		target->compared = bms_add_member(target->compared, attnum);
+	foreach_int(attnum, (List *) lthird(planned))
+		target->written = bms_add_member(target->written, attnum);
+	foreach_int(attnum, (List *) list_nth(planned, 4))
+		target->read = bms_add_member(target->read, attnum);
+	foreach_ptr(List, map_use, members)
+		capacity += list_length(map_use);
 	target->cells = palloc(sizeof(HtableTargetCell) * capacity);
 	target->maps = palloc(sizeof(HtableTargetCell) * (mapping->natts + 1));
-	foreach(lc, members)
-		add_compared_map_members(target, mapping, lfirst(lc));
+	foreach_ptr(List, map_use, members)
+		add_compared_map_members(target, mapping, map_use);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		if (mapping->columns[i] != NULL)
 			add_column_if_compared_or_written(target, mapping->columns[i]);
 	}
-	if (mapping->has_marker && target->operation == CMD_UPDATE)
-		target->cells[target->ncells++] = (HtableTargetCell)
-		{
-			mapping->marker_family, mapping->marker_qualifier, NULL, false, true
-		};
-	foreach_ptr(const rc_column, dropped, target->operation == CMD_UPDATE ? mapping->dropped_cells : NIL)
-		target->cells[target->ncells++] = (HtableTargetCell) {dropped->family, dropped->qualifier, NULL, false, true};
+	if (target->operation == CMD_UPDATE)
+	{
+		if (mapping->has_marker)
+			add_written_cell_without_column(target, mapping->marker_family, mapping->marker_qualifier);
+		foreach_ptr(const rc_column, dropped, mapping->dropped_cells)
+			add_written_cell_without_column(target, dropped->family, dropped->qualifier);
+	}
 	merge_duplicate_cells(target);
 	return target;
 }

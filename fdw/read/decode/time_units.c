@@ -31,6 +31,18 @@ htable_check_units_of_values(HtableDecoder *decoder, const TupleTableSlot *slot)
 	}
 }
 
+/* For use in ereport.  `alter` is an ALTER FOREIGN TABLE up to the column's name, and `name` that name, quoted. */
+static int
+errhint_declare_unit(const HtableColumn *column, const char *alter, const char *name, const char *unit,
+					 bool in_nanoseconds)
+{
+	if (column->codec == NULL || column->codec->encoding == HTABLE_ENCODING_ORDERED)
+		return errhint("Use %s TYPE bigint, and convert the number with to_timestamp(%s / 1e%d).",
+					   alter, name, in_nanoseconds ? 9 : 6);
+	return errhint("Use %s OPTIONS (%s format 'epoch_%s')%s.", alter, column->codec->format != NULL ? "SET" : "ADD",
+				   unit, column->typmod >= 0 ? ", and a type without precision" : "");
+}
+
 void
 htable_report_misread_time(HtableDecoder *decoder, int elevel)
 {
@@ -44,8 +56,10 @@ htable_report_misread_time(HtableDecoder *decoder, int elevel)
 	if (found.attnum == 0)
 		return;
 	column = htable_mapping_column(decoder->mapping, found.attnum);
-	unit = column->codec != NULL ? htable_codec_finer_unit(column->codec) :
-		found.in_nanoseconds ? "nanoseconds" : "microseconds";
+	if (column->codec != NULL)
+		unit = htable_codec_finer_unit(column->codec);
+	else
+		unit = found.in_nanoseconds ? "nanoseconds" : "microseconds";
 	name = quote_identifier(column->name);
 	alter = psprintf("ALTER FOREIGN TABLE %s ALTER %s",
 					 OidOutputFunctionCall(F_REGCLASSOUT, ObjectIdGetDatum(decoder->mapping->relid)), name);
@@ -56,9 +70,5 @@ htable_report_misread_time(HtableDecoder *decoder, int elevel)
 			 errdetail("The stored numbers seem to be %s since 1970, so predicates on the column select wrong rows. "
 					   "If other rows have the declared unit, correct the stored number instead of the column.",
 					   unit),
-			 column->codec == NULL || column->codec->encoding == HTABLE_ENCODING_ORDERED ?
-			 errhint("Use %s TYPE bigint, and convert the number with to_timestamp(%s / 1e%d).",
-					 alter, name, found.in_nanoseconds ? 9 : 6) :
-			 errhint("Use %s OPTIONS (%s format 'epoch_%s')%s.", alter, column->codec->format != NULL ? "SET" : "ADD",
-					 unit, column->typmod >= 0 ? ", and a type without precision" : "")));
+			 errhint_declare_unit(column, alter, name, unit, found.in_nanoseconds)));
 }

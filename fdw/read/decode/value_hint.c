@@ -48,6 +48,27 @@ add_hint_for_timestamp(const HtableColumn *column, rc_bytes value)
 	return true;
 }
 
+/* Was the error raised by a number in text with thousands separators? */
+static bool
+is_rejected_grouped_number(const HtableCodec *codec, rc_bytes value)
+{
+	rc_grouped_number number;
+
+	return codec->format == NULL && geterrcode() == ERRCODE_INVALID_TEXT_REPRESENTATION &&
+		value.len > 0 && rc_grouped_number_parse(value, &number);
+}
+
+static void
+add_hint_for_grouped_number(const HtableColumn *column, rc_bytes value)
+{
+	const char *how = " by the function replace";
+
+	if (value.data[strspn((const char *) value.data, "+-0123456789")] == ',')
+		how = psprintf(", as in replace(%s, ',', '')::numeric", quote_identifier(column->name));
+	errhint("If these are thousands separators, declare the column as text, and remove them in a query or view%s.",
+			how);
+}
+
 static void
 add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 {
@@ -55,8 +76,9 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	bool		is_binary = codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_HIVE_BINARY;
 	bool		is_string = codec->typid == TEXTOID || codec->typid == VARCHAROID || codec->typid == BPCHAROID;
 	bool		has_wrong_length = geterrcode() == ERRCODE_INVALID_BINARY_REPRESENTATION;
+	bool		is_text = codec->encoding == HTABLE_ENCODING_TEXT || codec->encoding == HTABLE_ENCODING_HIVE;
+	bool		is_cell_value = column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_QUALIFIER;
 	rc_bytes	scratch = value;
-	rc_grouped_number number;
 	rc_value_class found = rc_classify(&scratch, 1, htable_text_bytes(column->name));
 
 	/* A BigDecimal may have any length, but its scale is never printable. */
@@ -69,27 +91,27 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 	 * Hint only for binary and text encodings: nobody chooses the others by mistake, and their errors are more
 	 * specific.
 	 */
-	if (is_binary ? !has_wrong_length && !is_string && !is_text_for_decimal :
-		codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_HIVE)
+	if (!is_binary && !is_text)
 		return;
-	if (column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_QUALIFIER &&
-		(value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
+	if (is_binary && !has_wrong_length && !is_string && !is_text_for_decimal)
+		return;
+	if (is_cell_value && (value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
 		errhint("If such a cell means NULL, add the option null '%s' to the column or table.",
 				value.len == 0 ? "" : "null");
-	else if (!is_binary && codec->format == NULL && geterrcode() == ERRCODE_INVALID_TEXT_REPRESENTATION &&
-			 value.len > 0 && rc_grouped_number_parse(value, &number))
-		errhint("If these are thousands separators, declare the column as text, and remove them in a query or view%s.",
-				value.data[strspn((const char *) value.data, "+-0123456789")] != ',' ? " by the function replace" :
-				psprintf(", as in replace(%s, ',', '')::numeric", quote_identifier(column->name)));
+	else if (is_text && is_rejected_grouped_number(codec, value))
+		add_hint_for_grouped_number(column, value);
 	else if (found.form == RC_FORM_TEXT)
 	{
 		if (is_binary && !is_string)
 			errhint("The bytes look like type %s with encoding 'text'.", rc_class_sql_type(&found));
 	}
 	else if (found.type != RC_VALUE_UNKNOWN && (is_binary || found.rival == NULL))
-		errhint("The bytes look like type %s with encoding '%s'%s.", rc_class_sql_type(&found),
-				found.form == RC_FORM_BINARY ? "binary" : "ordered",
-				found.form == RC_FORM_ORDERED_DESCENDING ? " and \"order\" 'desc'" : "");
+	{
+		const char *encoding = found.form == RC_FORM_BINARY ? "binary" : "ordered";
+		const char *order = found.form == RC_FORM_ORDERED_DESCENDING ? " and \"order\" 'desc'" : "";
+
+		errhint("The bytes look like type %s with encoding '%s'%s.", rc_class_sql_type(&found), encoding, order);
+	}
 	else if (!is_binary && (found.doubt != NULL || found.rival != NULL))
 		errhint("The bytes are not text, and may need encoding 'binary'. htable_describe() suggests a type.");
 	else
@@ -102,11 +124,13 @@ add_hint_for_phoenix_column(const HtableColumn *column)
 {
 	bool		is_key = column->kind == HTABLE_COLUMN_KEY;
 	bool		is_named = !is_key && column->element == 0 && !htable_qualifier_is_column_number(column->qualifier);
+	bool		is_sized_array = column->typid == NUMERICARRAYOID || column->typid == VARCHARARRAYOID;
 	int			code = geterrcode();
+	bool		is_too_large = code == ERRCODE_STRING_DATA_RIGHT_TRUNCATION ||
+		code == ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE;
+	bool		has_unchecked_size = is_named || is_key || is_sized_array;
 
-	if (column->typmod >= 0 &&
-		(is_named || is_key || column->typid == NUMERICARRAYOID || column->typid == VARCHARARRAYOID) &&
-		(code == ERRCODE_STRING_DATA_RIGHT_TRUNCATION || code == ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE))
+	if (column->typmod >= 0 && has_unchecked_size && is_too_large)
 		errhint("If the value is right, declare the column without a length or precision.");
 	else if (code == ERRCODE_INVALID_BINARY_REPRESENTATION && (is_named || (is_key && column->typid == BOOLOID)))
 		errhint("If another program wrote the value, declare the column with that program's type and encoding, "
@@ -130,6 +154,30 @@ add_hint_for_phoenix_key(const HtableDecoder *decoder, const HtableColumn *colum
 				"omits the rows that lack it.");
 }
 
+static void
+add_hint_for_other_spellings(const HtableColumn *column)
+{
+	const char *new_type = "";
+
+	/* Without its format, a Unix time is no time. */
+	if (strncmp(column->codec->format, "epoch", strlen("epoch")) == 0)
+		new_type = " and type numeric";
+	else if (column->typmod >= 0)
+		new_type = " and a type without precision";
+	errhint("To read other spellings, use ALTER COLUMN ... OPTIONS (DROP format)%s. Type text then reads any text.",
+			new_type);
+}
+
+/* Are the decoded bytes exactly one value of the column?  Those of a key part include the later parts. */
+static bool
+decodes_single_value(const HtableMapping *mapping, const HtableColumn *column)
+{
+	if (column->kind == HTABLE_COLUMN_KEY)
+		return column == mapping->keys[mapping->nkeys - 1].column;
+	return column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE ||
+		column->kind == HTABLE_COLUMN_QUALIFIER;
+}
+
 void
 htable_add_column_declaration_hint(const HtableDecoder *decoder)
 {
@@ -137,19 +185,16 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 
 	/* Give no hint to a role that must not see the value. */
 	if (column == NULL || ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION ||
-		(column->kind == HTABLE_COLUMN_KEY ? decoder->withholds_key :
-		 bms_is_member(column->attnum, decoder->unreadable)))
+		htable_decoder_withholds_value(decoder))
 		return;
 	/* The hints below replace this one, since good bytes of another type must not be overwritten. */
 	if (decoder->suggests_repair && column->kind == HTABLE_COLUMN_CELL && !column->generated)
 		errhint("If the value is a good one, correct the type of the column. Otherwise repair the cell by an UPDATE "
 				"that sets column \"%s\" without reading it. With the option on_bad_value 'null', statements and "
 				"triggers read it as NULL, and so may erase it.", column->name);
-	/* A more specific hint below replaces this one.  Without its format, a Unix time is no time. */
+	/* A more specific hint below replaces this one. */
 	if (column->codec != NULL && column->codec->format != NULL && column->codec->encoding == HTABLE_ENCODING_TEXT)
-		errhint("To read other spellings, use ALTER COLUMN ... OPTIONS (DROP format)%s. Type text then reads any text.",
-				strncmp(column->codec->format, "epoch", strlen("epoch")) == 0 ? " and type numeric" :
-				column->typmod >= 0 ? " and a type without precision" : "");
+		add_hint_for_other_spellings(column);
 	if (column->codec != NULL && column->codec->encoding == HTABLE_ENCODING_PHOENIX)
 	{
 		add_hint_for_phoenix_column(column);
@@ -162,10 +207,7 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. "
 				"Qualifiers that are not text need shape 'cells'.%s",
 				decoder->suggests_repair ? " With on_bad_value 'null', an UPDATE of the map erases bad members." : "");
-	else if (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE ||
-			 column->kind == HTABLE_COLUMN_QUALIFIER ||
-			 (column->kind == HTABLE_COLUMN_KEY &&
-			  column == decoder->mapping->keys[decoder->mapping->nkeys - 1].column))
+	else if (decodes_single_value(decoder->mapping, column))
 	{
 		Assert(column->codec != NULL);
 		add_hint_suggesting_type(column, decoder->decoded);
