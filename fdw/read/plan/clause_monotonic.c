@@ -65,8 +65,9 @@ is_internal_function(Oid function)
 static char *
 name_of_call(const Node *call)
 {
-	return IsA(call, OpExpr) ? get_opname(((const OpExpr *) call)->opno) :
-		get_func_name(((const FuncExpr *) call)->funcid);
+	if (IsA(call, OpExpr))
+		return get_opname(((const OpExpr *) call)->opno);
+	return get_func_name(((const FuncExpr *) call)->funcid);
 }
 
 /* Returns the call's HtableStepKind, or -1 if it is no step. */
@@ -76,8 +77,9 @@ kind_of_step(const Node *call, Oid function, const List *args, int input)
 	const Node *argument = list_nth(args, input);
 	const char *name = name_of_call(call);
 
-	if (!is_internal_function(function) || !is_step_type(exprType(call)) || !is_step_type(exprType(argument)) ||
-		(IsA(call, OpExpr) && ((const OpExpr *) call)->opno >= FirstGenbkiObjectId))
+	if (!is_internal_function(function) || (IsA(call, OpExpr) && ((const OpExpr *) call)->opno >= FirstGenbkiObjectId))
+		return -1;
+	if (!is_step_type(exprType(call)) || !is_step_type(exprType(argument)))
 		return -1;
 	for (int i = 0; i < list_length(args); i++)
 	{
@@ -101,13 +103,23 @@ kind_of_step(const Node *call, Oid function, const List *args, int input)
 static Node *
 add_step(HtableClauseContext *cx, Chain *chain, Node *call)
 {
-	List	   *args = IsA(call, OpExpr) ? ((OpExpr *) call)->args : ((FuncExpr *) call)->args;
-	Oid			function = IsA(call, OpExpr) ? get_opcode(((OpExpr *) call)->opno) : ((FuncExpr *) call)->funcid;
+	List	   *args;
+	Oid			function;
 	const Const *last = NULL;
 	List	   *step;
 	int			input = 0;
 	int			kind;
 
+	if (IsA(call, OpExpr))
+	{
+		args = ((OpExpr *) call)->args;
+		function = get_opcode(((OpExpr *) call)->opno);
+	}
+	else
+	{
+		args = ((FuncExpr *) call)->args;
+		function = ((FuncExpr *) call)->funcid;
+	}
 	while (input < list_length(args) && !bms_is_member(cx->rel->relid, pull_varnos(cx->root, list_nth(args, input))))
 		input++;
 	if (input == list_length(args))
@@ -168,6 +180,7 @@ match_predicate(HtableClauseContext *cx, Node *left, Oid opno, Node *right, List
 	HtableCompare compare = HTABLE_EQ;
 	Oid			right_type = getBaseType(exprType(right));
 	bool		by_bytes;
+	bool		gives_range;
 	Chain		chain;
 
 	if (!is_range && htable_operand_match(cx, left).column != NULL)
@@ -181,8 +194,11 @@ match_predicate(HtableClauseContext *cx, Node *left, Oid opno, Node *right, List
 	if (chain.column == NULL || chain.obstacle != NULL)
 		return chain;
 	/* Other range types may sort their elements in another way. */
-	if (is_range ? right_type >= FirstGenbkiObjectId || type_is_array(right_type) :
-		opno >= FirstGenbkiObjectId || !htable_operand_compare(opno, exprType(left), &by_bytes, &compare))
+	if (is_range)
+		gives_range = right_type < FirstGenbkiObjectId && !type_is_array(right_type);
+	else
+		gives_range = opno < FirstGenbkiObjectId && htable_operand_compare(opno, exprType(left), &by_bytes, &compare);
+	if (!gives_range)
 		chain.obstacle = "the operator gives no key range";
 	else
 		chain.obstacle = htable_operand_right_refusal(cx, right);
@@ -204,8 +220,9 @@ match_clause(HtableClauseContext *cx, Node *clause, List **cond)
 	if (!IsA(clause, OpExpr) || list_length(op->args) != 2)
 		return chain;
 	chain = match_predicate(cx, linitial(op->args), op->opno, lsecond(op->args), cond);
-	return chain.column != NULL ? chain :
-		match_predicate(cx, lsecond(op->args), get_commutator(op->opno), linitial(op->args), cond);
+	if (chain.column != NULL)
+		return chain;
+	return match_predicate(cx, lsecond(op->args), get_commutator(op->opno), linitial(op->args), cond);
 }
 
 HtableClause
@@ -220,7 +237,9 @@ htable_clause_monotonic(HtableClauseContext *cx, Node *clause, HtableClause othe
 		return otherwise;
 	if ((refusal = chain.obstacle) != NULL || (refusal = htable_clause_column_refusal(cx, chain.column)) != NULL)
 		return htable_clause_local(refusal);
-	compare = chain.falls ? htable_compare_flip(intVal(lsecond(cond))) : intVal(lsecond(cond));
+	compare = intVal(lsecond(cond));
+	if (chain.falls)
+		compare = htable_compare_flip(compare);
 	if (chain.column->kind == HTABLE_COLUMN_TIMESTAMP)
 		refusal = htable_clause_time_refusal(cx, compare);
 	else if (chain.column->codec->equality_only)
@@ -262,10 +281,9 @@ static List *
 clauses_of_interval(const RelOptInfo *rel, const HtableColumn *column, const List *bounds)
 {
 	List	   *clauses = NIL;
-	ListCell   *lc;
 
-	foreach(lc, bounds)
-		clauses = lappend(clauses, clause_of_bound(rel, column, lfirst(lc)));
+	foreach_ptr(const HtableBound, bound, bounds)
+		clauses = lappend(clauses, clause_of_bound(rel, column, bound));
 	return clauses;
 }
 
@@ -277,13 +295,16 @@ htable_monotonic_as_comparisons(PlannerInfo *root, RelOptInfo *rel, Expr *clause
 	Chain		chain = match_clause(&cx, (Node *) clause, &cond);
 	HtableValues values;
 	List	   *arms = NIL;
-	ListCell   *lc;
 
 	if (!IsA(clause, OpExpr) || !estimate_operands(root, &chain, &values))
 		return NIL;
-	foreach(lc, htable_monotonic_intervals(cond, &values))
-		arms = lappend(arms, make_ands_explicit(clauses_of_interval(rel, chain.column, lfirst(lc))));
-	return arms == NIL ? NIL : make_ands_implicit(list_length(arms) == 1 ? linitial(arms) : make_orclause(arms));
+	foreach_ptr(const List, bounds, htable_monotonic_intervals(cond, &values))
+		arms = lappend(arms, make_ands_explicit(clauses_of_interval(rel, chain.column, bounds)));
+	if (arms == NIL)
+		return NIL;
+	if (list_length(arms) == 1)
+		return make_ands_implicit(linitial(arms));
+	return make_ands_implicit(make_orclause(arms));
 }
 
 List *
@@ -293,6 +314,7 @@ htable_monotonic_bucket_of(PlannerInfo *root, RelOptInfo *rel, Node *expr, Datum
 	Chain		chain = match_chain(&cx, expr);
 	HtableValues values;
 
-	return estimate_operands(root, &chain, &values) ?
-		clauses_of_interval(rel, chain.column, htable_monotonic_bucket(chain.steps, &values, value)) : NIL;
+	if (!estimate_operands(root, &chain, &values))
+		return NIL;
+	return clauses_of_interval(rel, chain.column, htable_monotonic_bucket(chain.steps, &values, value));
 }

@@ -38,6 +38,7 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 	Cost		saved = rows * (1 - skip->part) * (info->row.read + info->row.send + cpu_tuple_cost);
 	Cost		cost_per_value = SKIP_SCAN_RPCS_PER_PREFIX * options->can->call_cost * Max(options->salt_buckets, 1);
 	double		trial = floor(SKIP_SCAN_TRIAL_BUDGET_FRACTION * saved / cost_per_value);
+	double		budget = trial;
 
 	if (skip->levels == NIL)
 		return skip->part < 1 ? saved + cpu_tuple_cost : 0;
@@ -48,11 +49,15 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 		(info->size == NULL || trial < SKIP_SCAN_MIN_TRIAL_PREFIXES ||
 		 htable_varies_by_run((Node *) extract_actual_clauses(skipping, false), &rel->relid)))
 		return 0;
-	values = Min(clamp_row_est(values), info->analyzed ? clamp_row_est(rows) : trial);
+	if (info->analyzed)
+	{
+		values = Min(clamp_row_est(values), clamp_row_est(rows));
+		budget = Max(MAX_ACTUAL_TO_ESTIMATED_PREFIXES * values + SKIP_SCAN_MIN_TRIAL_PREFIXES, trial);
+	}
+	else
+		values = Min(clamp_row_est(values), trial);
 	/* The extra half value stands for the last RPC, which finds that no key prefix is left. */
 	skip->cost = (values + 0.5) * cost_per_value;
-	skip->budget = (int) Min(info->analyzed ?
-							 Max(MAX_ACTUAL_TO_ESTIMATED_PREFIXES * values + SKIP_SCAN_MIN_TRIAL_PREFIXES, trial) :
-							 trial, HTABLE_KEY_RANGES_MAX);
+	skip->budget = (int) Min(budget, HTABLE_KEY_RANGES_MAX);
 	return values <= skip->budget ? saved - skip->cost : 0;
 }

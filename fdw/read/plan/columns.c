@@ -131,14 +131,13 @@ htable_columns_shown(const Path *path, List *tlist)
 {
 	Bitmapset  *offsets = NULL;
 	List	   *shown = NIL;
-	ListCell   *lc;
 
 	if (list_length(tlist) <= list_length(path->pathtarget->exprs))
 		return tlist;
 	pull_varattnos((Node *) path->pathtarget->exprs, path->parent->relid, &offsets);
-	foreach(lc, tlist)
+	foreach_ptr(TargetEntry, original, tlist)
 	{
-		TargetEntry *entry = flatCopyTargetEntry(lfirst(lc));
+		TargetEntry *entry = flatCopyTargetEntry(original);
 
 		entry->resno = list_length(shown) + 1;
 		if (!IsA(entry->expr, Var) ||
@@ -186,11 +185,13 @@ clauses_reject_missing_cell(const HtableMapping *mapping, Index relid, List *cla
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
+		bool		is_null_without_cell;
 
-		if (column != NULL && column->missing.data == NULL &&
-			(column->kind == HTABLE_COLUMN_CELL ||
-			 (column->kind == HTABLE_COLUMN_MAP && column->nkeys > 0)) &&
-			bms_is_member(column->attnum, wanted) &&
+		if (column == NULL || column->missing.data != NULL)
+			continue;
+		is_null_without_cell = column->kind == HTABLE_COLUMN_CELL ||
+			(column->kind == HTABLE_COLUMN_MAP && column->nkeys > 0);
+		if (is_null_without_cell && bms_is_member(column->attnum, wanted) &&
 			compat_clauses_reject_null(clauses, relid, column->attnum))
 			return true;
 	}
@@ -223,7 +224,9 @@ aggregate_ignores_missing_cell(const Aggref *aggref, Index relid, const HtableMa
 	const Var  *arg;
 	const HtableColumn *column;
 
-	for (int i = 0; i < lengthof(null_ignoring) && name != NULL; i++)
+	if (name == NULL)
+		return false;
+	for (int i = 0; i < lengthof(null_ignoring); i++)
 		ignores_nulls = ignores_nulls || strcmp(name, null_ignoring[i]) == 0;
 	/* Each of these aggregates has at most one argument.  Further entries of aggref->args belong to ORDER BY. */
 	if (!ignores_nulls || aggref->aggstar || contain_volatile_functions((Node *) aggref))
@@ -241,16 +244,17 @@ query_ignores_rows_without_cells(PlannerInfo *root, const RelOptInfo *rel, const
 {
 	Query	   *query = root->parse;
 	List	   *aggregates;
-	ListCell   *lc;
 
-	if (!query->hasAggs || query->groupClause != NIL || query->groupingSets != NIL || query->hasTargetSRFs ||
-		rel->reloptkind != RELOPT_BASEREL || !bms_equal(root->all_baserels, rel->relids))
+	if (!query->hasAggs || query->groupClause != NIL || query->groupingSets != NIL || query->hasTargetSRFs)
+		return false;
+	/* The table must be all that the query reads. */
+	if (rel->reloptkind != RELOPT_BASEREL || !bms_equal(root->all_baserels, rel->relids))
 		return false;
 	aggregates = pull_var_clause((Node *) list_make2(root->processed_tlist, query->havingQual),
 								 PVC_INCLUDE_AGGREGATES | PVC_RECURSE_WINDOWFUNCS | PVC_RECURSE_PLACEHOLDERS);
-	foreach(lc, aggregates)
+	foreach_ptr(Node, node, aggregates)
 	{
-		if (!IsA(lfirst(lc), Aggref) || !aggregate_ignores_missing_cell(lfirst(lc), rel->relid, mapping))
+		if (!IsA(node, Aggref) || !aggregate_ignores_missing_cell((Aggref *) node, rel->relid, mapping))
 			return false;
 	}
 	return aggregates != NIL;
@@ -263,15 +267,17 @@ query_ignores_rows_without_cells(PlannerInfo *root, const RelOptInfo *rel, const
 static HtableMarkerRule
 choose_first_cell_marker_rule(const HtableRelInfo *info)
 {
-	return htable_cost_first_cell_bytes(info) > OMIT_FIRST_CELL_VALUE_ABOVE_BYTES ? HTABLE_MARKER_FIRST_KEY
-		: HTABLE_MARKER_FIRST_CELL;
+	if (htable_cost_first_cell_bytes(info) > OMIT_FIRST_CELL_VALUE_ABOVE_BYTES)
+		return HTABLE_MARKER_FIRST_KEY;
+	return HTABLE_MARKER_FIRST_CELL;
 }
 
 HtableMarkerRule
 htable_columns_row_marker_rule(const HtableMapping *mapping)
 {
-	return htable_every_row_has_marker(mapping) ? HTABLE_MARKER_COLUMN :
-		mapping->options->can->filters ? HTABLE_MARKER_EXPECTED : HTABLE_MARKER_FAMILIES;
+	if (htable_every_row_has_marker(mapping))
+		return HTABLE_MARKER_COLUMN;
+	return mapping->options->can->filters ? HTABLE_MARKER_EXPECTED : HTABLE_MARKER_FAMILIES;
 }
 
 /*
@@ -291,7 +297,9 @@ marker_rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clau
 	if (query_ignores_rows_without_cells(root, rel, mapping))
 		return HTABLE_MARKER_AGGREGATE;
 	*marker_attno = cheapest_not_null_column(mapping, wanted);
-	return htable_every_row_has_marker(mapping) || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
+	if (htable_every_row_has_marker(mapping) || *marker_attno != 0)
+		return HTABLE_MARKER_COLUMN;
+	return HTABLE_MARKER_FAMILIES;
 }
 
 double
@@ -303,17 +311,25 @@ htable_columns_family_bytes(const HtableRelInfo *info, rc_net_families families)
 
 	if (families.n == 0)
 		families = htable_declared_families(mapping);
-	for (size_t i = 0; i < families.n && info->size != NULL; i++)
-		sampled += htable_tablesize_family_bytes(info->size, families.names[i]);
-	for (int i = 0; i < mapping->natts && info->analyzed; i++)
+	if (info->size != NULL && families.all)
+		sampled = info->size->bytes;
+	else if (info->size != NULL)
 	{
-		const HtableColumn *column = mapping->columns[i];
-
-		if (column != NULL && !htable_column_repeats_cell(column) &&
-			(column->kind == HTABLE_COLUMN_VALUE || rc_netrow_has_family(&families, column->family)))
-			analyzed += htable_cost_cell_bytes(mapping, column);
+		for (size_t i = 0; i < families.n; i++)
+			sampled += htable_tablesize_family_bytes(info->size, families.names[i]);
 	}
-	return Max(analyzed, families.all && info->size != NULL ? info->size->bytes : sampled);
+	if (info->analyzed)
+	{
+		for (int i = 0; i < mapping->natts; i++)
+		{
+			const HtableColumn *column = mapping->columns[i];
+
+			if (column != NULL && !htable_column_repeats_cell(column) &&
+				(column->kind == HTABLE_COLUMN_VALUE || rc_netrow_has_family(&families, column->family)))
+				analyzed += htable_cost_cell_bytes(mapping, column);
+		}
+	}
+	return Max(analyzed, sampled);
 }
 
 HtableMarkerRule
@@ -321,9 +337,22 @@ htable_columns_family_rule(const RelOptInfo *rel, List *clauses, Bitmapset *want
 {
 	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
 
-	return htable_used_families(mapping, wanted).n > 0 &&
-		clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted) ?
-		HTABLE_MARKER_USED_FAMILIES : HTABLE_MARKER_FAMILIES;
+	if (htable_used_families(mapping, wanted).n > 0 &&
+		clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted))
+		return HTABLE_MARKER_USED_FAMILIES;
+	return HTABLE_MARKER_FAMILIES;
+}
+
+/* Is the cell that marks a row read anyway, or its family?  marker_attno is its column, or 0 for the row marker. */
+static bool
+marker_is_read_anyway(const HtableMapping *mapping, AttrNumber marker_attno, const Bitmapset *sent,
+					  const rc_net_families *used)
+{
+	if (bms_is_member(marker_attno, sent))
+		return true;
+	if (marker_attno == 0)
+		return rc_netrow_has_family(used, mapping->marker_family);
+	return rc_netrow_has_family(used, htable_mapping_column(mapping, marker_attno)->family);
 }
 
 /*
@@ -343,6 +372,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	int			wanted_bytes = 0;
 	int			unwanted_bytes = 0;
 	bool		has_marker;
+	bool		wastes_bytes;
 	rc_net_families used;
 
 	*marker_attno = 0;
@@ -371,7 +401,8 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 		if (bms_is_member(column->attnum, wanted))
 		{
 			nwanted++;
-			wanted_bytes += htable_column_repeats_cell(column) ? 0 : htable_cost_cell_bytes(mapping, column);
+			if (!htable_column_repeats_cell(column))
+				wanted_bytes += htable_cost_cell_bytes(mapping, column);
 		}
 		else if (!bms_is_member(column->attnum, sent) && !htable_column_repeats_cell(column))
 		{
@@ -382,8 +413,13 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	if (!mapping->options->can->filters)
 		return marker_rule_without_filters(root, rel, clauses, wanted, marker_attno);
 	/* A packed row has no small cell to stand for it. */
-	if (mapping->is_packed && mapping->nfamilies <= 1 && (nwanted == 0 || unwanted_bytes == 0))
-		return nwanted == 0 ? HTABLE_MARKER_FIRST_KEY : HTABLE_MARKER_FAMILIES;
+	if (mapping->is_packed && mapping->nfamilies <= 1)
+	{
+		if (nwanted == 0)
+			return HTABLE_MARKER_FIRST_KEY;
+		if (unwanted_bytes == 0)
+			return HTABLE_MARKER_FAMILIES;
+	}
 	if (nwanted == 0 && mapping->nfamilies <= 1 && !htable_most_rows_have_marker(mapping))
 		return choose_first_cell_marker_rule(info);
 
@@ -396,19 +432,20 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	used = htable_used_families(mapping, wanted);
 	/* Only the sampled rows show the cells that no column declares, and before ANALYZE the large values. */
 	unwanted_bytes = Max(unwanted_bytes, htable_columns_family_bytes(info, used) - wanted_bytes);
-	if (used.n > 0 || nwanted == 1 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
-		nunwanted * info->tests >= MIN_WASTED_TESTS_TO_SELECT_COLUMNS)
+	wastes_bytes = unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ;
+	if (used.n > 0 || nwanted == 1 || wastes_bytes || nunwanted * info->tests >= MIN_WASTED_TESTS_TO_SELECT_COLUMNS)
 	{
 		if (nwanted > 0 && clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted))
 			return HTABLE_MARKER_CLAUSE;
 		if (nwanted > 0 && query_ignores_rows_without_cells(root, rel, mapping))
 			return HTABLE_MARKER_AGGREGATE;
-		if (has_marker && (nwanted == 0 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
-						   bms_is_member(*marker_attno, sent) ||
-						   rc_netrow_has_family(&used, *marker_attno == 0 ? mapping->marker_family :
-												htable_mapping_column(mapping, *marker_attno)->family)))
-			return *marker_attno != 0 ? HTABLE_MARKER_COLUMN : htable_columns_row_marker_rule(mapping);
-		if (nwanted > 0 && unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ)
+		if (has_marker && (nwanted == 0 || wastes_bytes || marker_is_read_anyway(mapping, *marker_attno, sent, &used)))
+		{
+			if (*marker_attno != 0)
+				return HTABLE_MARKER_COLUMN;
+			return htable_columns_row_marker_rule(mapping);
+		}
+		if (nwanted > 0 && wastes_bytes)
 			return HTABLE_MARKER_FILTER;
 	}
 	return nwanted == 0 ? choose_first_cell_marker_rule(info) : HTABLE_MARKER_FAMILIES;
@@ -506,8 +543,10 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 	Bitmapset  *wanted;
 	HtableMarkerRule rule;
 
+	if (deciding == NIL || mapping->row_ttl > 0)
+		return NIL;
 	/* With a preliminary read, matching rows are decoded and checked twice, so neither step may have side effects. */
-	if (deciding == NIL || mapping->row_ttl > 0 || htable_mapping_lets_bad_pass(mapping) ||
+	if (htable_mapping_lets_bad_pass(mapping) ||
 		contain_volatile_functions((Node *) local) || has_per_row_subselect((Node *) local, NULL))
 		return NIL;
 	if (!changes && mapping->nfamilies < 2 && !mapping->has_mvcc)
@@ -527,5 +566,7 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 			return NIL;
 		rule = marker_rule_for_prefilter(root, rel, deciding, wanted);
 	}
-	return rule == HTABLE_MARKER_FAMILIES ? NIL : list_make2(makeInteger(rule), htable_columns_list(wanted));
+	if (rule == HTABLE_MARKER_FAMILIES)
+		return NIL;
+	return list_make2(makeInteger(rule), htable_columns_list(wanted));
 }

@@ -36,8 +36,10 @@ conflict_target_elements(const OnConflictExpr *conflict, Oid relid)
 		if (OidIsValid(element->inferopclass) ||
 			(OidIsValid(element->infercollid) && element->infercollid != exprCollation(element->expr)))
 			return NIL;
-		names = lappend(names, IsA(column, Var) && column->varattno > 0 ?
-						(Node *) makeString(get_attname(relid, column->varattno, false)) : element->expr);
+		if (IsA(column, Var) && column->varattno > 0)
+			names = lappend(names, makeString(get_attname(relid, column->varattno, false)));
+		else
+			names = lappend(names, element->expr);
 	}
 	return names;
 }
@@ -56,8 +58,11 @@ constraint_column_names(Oid constraint, Oid relid)
 	if (tuple == NULL)
 		return NIL;
 	index = (Form_pg_index) GETSTRUCT(tuple);
-	for (int i = 0; !index->indisexclusion && index->indimmediate && i < index->indnkeyatts; i++)
-		names = lappend(names, makeString(get_attname(relid, index->indkey.values[i], false)));
+	if (!index->indisexclusion && index->indimmediate)
+	{
+		for (int i = 0; i < index->indnkeyatts; i++)
+			names = lappend(names, makeString(get_attname(relid, index->indkey.values[i], false)));
+	}
 	ReleaseSysCache(tuple);
 	return names;
 }
@@ -85,8 +90,12 @@ name_plain_columns(List *elements, const List *inputs)
 	List	   *named = NIL;
 
 	foreach_ptr(Param, input, elements)
-		named = lappend(named, IsA(input, Param) && input->paramid <= list_length(inputs) ?
-						(Node *) makeString(list_nth(inputs, input->paramid - 1)) : (Node *) input);
+	{
+		if (IsA(input, Param) && input->paramid <= list_length(inputs))
+			named = lappend(named, makeString(list_nth(inputs, input->paramid - 1)));
+		else
+			named = lappend(named, input);
+	}
 	return named;
 }
 
@@ -99,14 +108,17 @@ matches_folded_index(const ConflictTarget *target, Oid table, const HtableIndexD
 	Node	   *condition = htable_analyze_folded_expression(table, index->condition, inputs);
 	List	   *wanted = NIL;
 	List	   *found = NIL;
-	ListCell   *lc;
 
-	foreach(lc, target->elements)
-		wanted = lappend(wanted, IsA(lfirst(lc), String) ? lfirst(lc) :
-						 htable_replace_columns_by_inputs(lfirst(lc), target->relid, &inputs));
+	foreach_ptr(Node, element, target->elements)
+	{
+		if (IsA(element, String))
+			wanted = lappend(wanted, element);
+		else
+			wanted = lappend(wanted, htable_replace_columns_by_inputs(element, target->relid, &inputs));
+	}
 	wanted = name_plain_columns(wanted, inputs);
-	foreach(lc, index->expressions)
-		found = lappend(found, htable_analyze_folded_expression(table, lfirst(lc), inputs));
+	foreach_ptr(char, sql, index->expressions)
+		found = lappend(found, htable_analyze_folded_expression(table, sql, inputs));
 	found = (List *) htable_simplify_for_result_relation(target->root, (Node *) found, inputs);
 	found = list_concat(name_plain_columns(found, inputs), columns);
 	condition = htable_simplify_for_result_relation(target->root, condition, inputs);
@@ -141,23 +153,24 @@ matches_index(const ConflictTarget *target, Oid table, const HtableIndexDefiniti
 {
 	List	   *columns = NIL;
 	List	   *expressions;
-	ListCell   *lc;
 
 	if (!index->is_unique || index->is_invalid)
 		return false;
-	foreach(lc, index->columns)
-		columns = lappend(columns, makeString(lfirst(lc)));
+	foreach_ptr(char, name, index->columns)
+		columns = lappend(columns, makeString(name));
 	if (htable_index_is_computed(index) && matches_folded_index(target, table, index, columns))
 		return true;
 	expressions = list_concat_unique(NIL, list_difference(target->elements, columns));
-	foreach(lc, expressions)
+	foreach_ptr(Node, element, expressions)
 	{
-		if (IsA(lfirst(lc), String))
+		if (IsA(element, String))
 			return false;
 	}
 	if (list_difference(columns, target->elements) != NIL)
 		return false;
-	return htable_index_is_computed(index) ? matches_written_index(target, index, expressions) : expressions == NIL;
+	if (htable_index_is_computed(index))
+		return matches_written_index(target, index, expressions);
+	return expressions == NIL;
 }
 
 static List *
@@ -187,25 +200,35 @@ htable_conflict_target_indexes(const ModifyTable *plan)
 	return names;
 }
 
+/* For use in ereport.  `indexes` are the table's own indexes. */
+static int
+errhint_name_conflict_target(const HtableUniqueKey *key, const List *indexes)
+{
+	const char *columns = htable_unique_key_column_list(key);
+
+	if (key->is_of_cells)
+		return errhint("Name the columns that identify a cell: ON CONFLICT (%s).", columns);
+	if (indexes == NIL)
+		return errhint("In HBase only the row key is unique: ON CONFLICT (%s).", columns);
+	foreach_ptr(const HtableIndexDefinition, index, indexes)
+	{
+		if (htable_index_is_computed(index))
+			return errhint("Repeat the elements and the WHERE clause of a unique index, and run REINDEX if one of its "
+						   "functions was replaced. Or name the row key: ON CONFLICT (%s).", columns);
+	}
+	return errhint("Name the columns of a unique index, or those of the row key: ON CONFLICT (%s).", columns);
+}
+
 /* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
 static void
 raise_unmatched_conflict_target(const HtableUniqueKey *key)
 {
-	bool		has_computed = false;
-	ListCell   *lc;
+	const List *indexes = own_indexes_of(key);
 
-	foreach(lc, own_indexes_of(key))
-		has_computed |= htable_index_is_computed(lfirst(lc));
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 			 errmsg("there is no unique or exclusion constraint matching the ON CONFLICT specification"),
-			 errhint(key->is_of_cells ? "Name the columns that identify a cell: ON CONFLICT (%s)." :
-					 own_indexes_of(key) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." :
-					 has_computed ?
-					 "Repeat the elements and the WHERE clause of a unique index, and run REINDEX if one of its "
-					 "functions was replaced. Or name the row key: ON CONFLICT (%s)." :
-					 "Name the columns of a unique index, or those of the row key: ON CONFLICT (%s).",
-					 htable_unique_key_column_list(key))));
+			 errhint_name_conflict_target(key, indexes)));
 }
 
 /*
@@ -252,7 +275,6 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 	const HtableUniqueKey *key = htable_describe_unique_row_key(relid, has_invalid_partitioned_index(relid));
 	ConflictTarget target = {root, relid,.where = (List *) conflict->arbiterWhere};
 	List	   *indexes = NIL;
-	ListCell   *lc;
 
 	if (key == NULL)
 		key = htable_describe_key_of_cells(relid);
@@ -280,9 +302,12 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 				 errdetail("PostgreSQL takes only the new row from foreign tables.")));
 	if (conflict->action == ONCONFLICT_UPDATE)
 		htable_conflict_refuse_transition_tables(relid);
-	foreach(lc, indexes != NIL ? indexes : list_make1(""))
+	/* The empty name stands for the row key. */
+	if (indexes == NIL)
+		indexes = list_make1("");
+	foreach_ptr(char, name, indexes)
 		conflict->exclRelTlist = lappend(conflict->exclRelTlist,
-										 makeTargetEntry((Expr *) makeBoolConst(true, false), -1, lfirst(lc), true));
+										 makeTargetEntry((Expr *) makeBoolConst(true, false), -1, name, true));
 	conflict->arbiterElems = NIL;
 	conflict->constraint = InvalidOid;
 	conflict->arbiterWhere = NULL;
@@ -319,9 +344,11 @@ htable_note_partitioned_arbiters(EState *estate)
 void
 htable_refuse_outdated_arbiter(Oid partition)
 {
-	foreach_oid(oid, dlist_is_empty(&arbitrated_tables) ? NIL : get_partition_ancestors(partition))
+	if (dlist_is_empty(&arbitrated_tables))
+		return;
+	foreach_oid(ancestor, get_partition_ancestors(partition))
 	{
-		if (htable_registry_find(&arbitrated_tables, (void *) (uintptr_t) oid) != NULL)
+		if (htable_registry_find(&arbitrated_tables, (void *) (uintptr_t) ancestor) != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					 errmsg("partition \"%s\" was moved to HBase while the statement ran", get_rel_name(partition)),

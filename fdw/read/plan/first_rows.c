@@ -28,8 +28,9 @@ key_part_number_of_column(PlannerInfo *root, const RelOptInfo *rel, const Node *
 	{
 		const Var  *var = lfirst(here);
 
-		if (equal(lfirst(above), node) && IsA(var, Var) && var->varno == (int) rel->relid && var->varattno > 0 &&
-			htable_mapping_column(mapping, var->varattno)->kind == HTABLE_COLUMN_KEY)
+		if (!equal(lfirst(above), node) || !IsA(var, Var) || var->varno != (int) rel->relid)
+			continue;
+		if (var->varattno > 0 && htable_mapping_column(mapping, var->varattno)->kind == HTABLE_COLUMN_KEY)
 			return htable_mapping_column(mapping, var->varattno)->part;
 	}
 	return -1;
@@ -41,13 +42,12 @@ parts_that_determine(PlannerInfo *root, const RelOptInfo *rel, List *exprs)
 {
 	int			nkeys = ((HtableRelInfo *) rel->fdw_private)->mapping->nkeys;
 	int			nparts = 0;
-	ListCell   *lc;
 
 	if (contain_volatile_functions((Node *) exprs) || contain_subplans((Node *) exprs))
 		return nkeys;
-	foreach(lc, pull_var_clause((Node *) exprs, PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
+	foreach_ptr(Node, column, pull_var_clause((Node *) exprs, PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
 	{
-		int			part = key_part_number_of_column(root, rel, lfirst(lc));
+		int			part = key_part_number_of_column(root, rel, column);
 
 		nparts = part < 0 ? nkeys : Max(nparts, part + 1);
 	}
@@ -95,17 +95,16 @@ rows_for_aggregates(PlannerInfo *root, RelOptInfo *rel, List *outputs, HtableFir
 	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	List	   *grouped = NIL;
 	int			last_part = -1;
-	ListCell   *lc;
 
-	foreach(lc, pull_var_clause((Node *) outputs, PVC_INCLUDE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
+	foreach_ptr(Node, output, pull_var_clause((Node *) outputs, PVC_INCLUDE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
 	{
-		const Aggref *aggregate = lfirst(lc);
+		const Aggref *aggregate = (Aggref *) output;
 		HtableScanOrder order;
 		int			part;
 
 		if (!IsA(aggregate, Aggref) || aggregate->aggdistinct != NIL)
 		{
-			grouped = lappend(grouped, lfirst(lc));
+			grouped = lappend(grouped, output);
 			continue;
 		}
 		if (list_length(aggregate->args) != 1 || aggregate->aggfilter != NULL)
@@ -141,7 +140,9 @@ rows_for_order(PlannerInfo *root, RelOptInfo *rel, List *wanted, bool needs_ties
 {
 	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
 
-	for (int part = 1; wanted != NIL && part < mapping->nkeys; part++)
+	if (wanted == NIL)
+		return false;
+	for (int part = 1; part < mapping->nkeys; part++)
 	{
 		if (!htable_order_pathkey_is_column(linitial(wanted), rel, mapping->keys[part].column))
 			continue;
@@ -191,14 +192,17 @@ rows_for_query(PlannerInfo *root, RelOptInfo *rel, HtableFirstRows *rows)
 	List	   *outputs = list_make2(root->processed_tlist, query->havingQual);
 	bool		is_grouped = query->hasAggs || query->groupClause != NIL || root->hasHavingQual;
 
-	if (query->commandType != CMD_SELECT || root->rowMarks != NIL || query->hasTargetSRFs ||
-		query->groupingSets != NIL || contain_volatile_functions((Node *) outputs))
+	/* A statement that changes or locks rows needs them all. */
+	if (query->commandType != CMD_SELECT || root->rowMarks != NIL)
+		return false;
+	if (query->hasTargetSRFs || query->groupingSets != NIL || contain_volatile_functions((Node *) outputs))
 		return false;
 	if (query->hasWindowFuncs)
 		return !is_grouped && list_length(query->windowClause) == 1 && rows_for_window(root, rel, rows);
-	if (is_grouped || query->distinctClause != NIL)
-		return !contain_subplans((Node *) outputs) &&
-			(is_grouped ? rows_for_aggregates(root, rel, outputs, rows) : rows_for_distinct(root, rel, rows));
+	if (is_grouped)
+		return !contain_subplans((Node *) outputs) && rows_for_aggregates(root, rel, outputs, rows);
+	if (query->distinctClause != NIL)
+		return !contain_subplans((Node *) outputs) && rows_for_distinct(root, rel, rows);
 	rows->count = query->limitCount;
 	rows->offset = query->limitOffset;
 	return htable_limit_counts_rows_of(root, rel) && rows_for_order(root, rel, root->sort_pathkeys, false, rows) &&
@@ -211,7 +215,11 @@ htable_needs_first_rows(PlannerInfo *root, RelOptInfo *rel, HtableFirstRows *row
 	const HtableRelInfo *info = rel->fdw_private;
 
 	*rows = (HtableFirstRows) {0};
-	return htable_enable_skip_scan && info->mapping->nkeys > 1 && !info->by_keys && rel->lateral_relids == NULL &&
-		htable_is_all_of_query(root, rel) && htable_order_is_usable(info->mapping) && rows_for_query(root, rel, rows) &&
-		rows->nparts > 0 && rows->nparts < info->mapping->nkeys && htable_may_test_quals_twice(rel);
+	/* Only a scan of key ranges over a composite row key has groups to skip. */
+	if (!htable_enable_skip_scan || info->mapping->nkeys <= 1 || info->by_keys || rel->lateral_relids != NULL)
+		return false;
+	if (!htable_is_all_of_query(root, rel) || !htable_order_is_usable(info->mapping))
+		return false;
+	return rows_for_query(root, rel, rows) && rows->nparts > 0 && rows->nparts < info->mapping->nkeys &&
+		htable_may_test_quals_twice(rel);
 }

@@ -37,15 +37,18 @@ double
 htable_growth_scale_rows(const HtableRelInfo *info, double analyzed_rows, BlockNumber analyzed_pages)
 {
 	double		rows = current_rows(info->mapping, info->size);
-	/* One page stands for any size up to it. */
-	double		by_bytes = analyzed_pages <= 1 ? rows :
-		analyzed_rows * info->size->keys * info->size->bytes / ((double) analyzed_pages * BLCKSZ);
+	double		by_bytes = rows;
 	double		shrinkage = info->size->keys < HTABLE_COUNTED_ROWS ? HTABLE_MIN_GROWTH_FACTOR : MAX_SHRINKAGE_BY_FLUSH;
 
+	/* One page stands for any size up to it. */
+	if (analyzed_pages > 1)
+		by_bytes = analyzed_rows * info->size->keys * info->size->bytes / ((double) analyzed_pages * BLCKSZ);
 	/* Rows and bytes must agree that the size has changed, and the smaller change counts. */
 	if (Min(rows, by_bytes) > analyzed_rows * HTABLE_MIN_GROWTH_FACTOR)
 		return Min(rows, by_bytes);
-	return Max(rows, by_bytes) < analyzed_rows / shrinkage ? Max(rows, by_bytes) : analyzed_rows;
+	if (Max(rows, by_bytes) < analyzed_rows / shrinkage)
+		return Max(rows, by_bytes);
+	return analyzed_rows;
 }
 
 static HtableRangeSet *
@@ -64,10 +67,11 @@ htable_growth_share_of_new_keys(const HtableRelInfo *info, double tuples, const 
 {
 	const HtableRangeSet *now = span_of_landmarks(info->size);
 	const HtableRangeSet *then = span_of_landmarks(histogram);
-	double		remaining = htable_ranges_intersect(now, then)->nranges == 0 ? 0 :
-		htable_tablesize_part(histogram, now, tuples) * Min(info->analyzed_rows / tuples, 1);
+	double		remaining = 0;
 	double		share;
 
+	if (htable_ranges_intersect(now, then)->nranges > 0)
+		remaining = htable_tablesize_part(histogram, now, tuples) * Min(info->analyzed_rows / tuples, 1);
 	*new_keys = htable_ranges_union(list_make2(htable_ranges_compare(HTABLE_LT, then->ranges->lower),
 											   htable_ranges_compare(HTABLE_GT, then->ranges->upper)));
 	if (htable_ranges_intersect(now, *new_keys)->nranges == 0)
@@ -79,10 +83,14 @@ htable_growth_share_of_new_keys(const HtableRelInfo *info, double tuples, const 
 Integer *
 htable_growth_plan_item(const HtableRelInfo *info)
 {
-	double		rows = info->size != NULL ? current_rows(info->mapping, info->size) : REPLAN_MAX_ROWS;
+	double		rows;
 
-	return rows < REPLAN_MAX_ROWS && info->mapping->options->can->has_servers ?
-		makeInteger((int) Max(rows, REPLAN_MIN_ROWS) * REPLAN_GROWTH_FACTOR) : NULL;
+	if (info->size == NULL)
+		return NULL;
+	rows = current_rows(info->mapping, info->size);
+	if (rows < REPLAN_MAX_ROWS && info->mapping->options->can->has_servers)
+		return makeInteger((int) Max(rows, REPLAN_MIN_ROWS) * REPLAN_GROWTH_FACTOR);
+	return NULL;
 }
 
 void

@@ -106,8 +106,9 @@ has_offered_index_order(const PlannerInfo *root)
 	{
 		const RelOptInfo *rel = root->simple_rel_array[i];
 
-		if (rel != NULL && rel->fdw_private != NULL && rel->fdwroutine != NULL && htable_is_ours(rel->fdwroutine) &&
-			((HtableRelInfo *) rel->fdw_private)->offers_index_order)
+		if (rel == NULL || rel->fdw_private == NULL || rel->fdwroutine == NULL)
+			continue;
+		if (htable_is_ours(rel->fdwroutine) && ((HtableRelInfo *) rel->fdw_private)->offers_index_order)
 			return true;
 	}
 	return false;

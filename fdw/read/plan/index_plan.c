@@ -135,7 +135,9 @@ clauses_an_index_could_serve(const HtableClauses *classified)
 {
 	List	   *left = NIL;
 
-	for (int i = 0; i < list_length(classified->rinfos) && classified->keys == 0; i++)
+	if (classified->keys != 0)
+		return NIL;
+	for (int i = 0; i < list_length(classified->rinfos); i++)
 	{
 		const HtableClause *clause = &classified->clauses[i];
 
@@ -157,11 +159,9 @@ htable_index_fits_work_mem(double entries)
 static bool
 has_known_operands(PlannerInfo *root, const HtableIndexUse *use)
 {
-	ListCell   *lc;
-
-	foreach(lc, use->classified->exprs)
+	foreach_ptr(Node, operand, use->classified->exprs)
 	{
-		if (!IsA(estimate_expression_value(root, lfirst(lc)), Const))
+		if (!IsA(estimate_expression_value(root, operand), Const))
 			return false;
 	}
 	return true;
@@ -209,10 +209,12 @@ match_arm(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *row_key, Node *
 	best = NULL;
 	foreach_ptr(const HtableIndex, index, info->indexes)
 	{
-		HtableIndexUse *use = index->definition == NULL ? NULL :
-			match_clauses_to_index(root, rel, index, index->nplain > 1 ? all : without_lists);
+		HtableIndexUse *use;
 
-		if (use != NULL && index_serves_clauses(rel, use, own) && (best == NULL || use->entries < best->entries))
+		if (index->definition == NULL)
+			continue;
+		use = match_clauses_to_index(root, rel, index, index->nplain > 1 ? all : without_lists);
+		if (index_serves_clauses(rel, use, own) && (best == NULL || use->entries < best->entries))
 			best = use;
 	}
 	return best;
@@ -229,30 +231,26 @@ match_arms(PlannerInfo *root, RelOptInfo *rel, RestrictInfo *or_clause, List *ri
 	HtableIndexUse *use = palloc0_object(HtableIndexUse);
 	HtableClauses *classified = palloc0_object(HtableClauses);
 	List	   *arms = NIL;
-	ListCell   *index;
-	ListCell   *lc;
 
-	foreach(lc, ((BoolExpr *) or_clause->orclause)->args)
+	foreach_ptr(Node, arm, ((BoolExpr *) or_clause->orclause)->args)
 	{
-		arms = lappend(arms, match_arm(root, rel, row_key, lfirst(lc), other_clauses));
+		arms = lappend(arms, match_arm(root, rel, row_key, arm, other_clauses));
 		if (llast(arms) == NULL)
 			return NULL;
 	}
-	foreach(index, lappend(list_copy(info->indexes), row_key))
+	foreach_ptr(const HtableIndex, index, lappend(list_copy(info->indexes), row_key))
 	{
 		int			before = list_length(use->arms);
 
-		foreach(lc, arms)
+		foreach_ptr(HtableIndexUse, arm, arms)
 		{
-			const HtableIndexUse *arm = lfirst(lc);
-
-			if (arm->index != lfirst(index))
+			if (arm->index != index)
 				continue;
-			use->arms = lappend(use->arms, lfirst(lc));
+			use->arms = lappend(use->arms, arm);
 			use->entries += arm->entries;
 			classified->exprs = list_concat(classified->exprs, arm->classified->exprs);
 		}
-		use->more_indexes += before > 0 && list_length(use->arms) > before && lfirst(index) != row_key;
+		use->more_indexes += before > 0 && list_length(use->arms) > before && index != row_key;
 	}
 	use->index = ((HtableIndexUse *) linitial(use->arms))->index;
 	use->rinfos = list_make1(or_clause);
@@ -277,12 +275,16 @@ static HtableIndexUse *
 choose_union(PlannerInfo *root, RelOptInfo *rel, List *wanted, List *rinfos)
 {
 	HtableIndexUse *best = NULL;
-	ListCell   *lc;
 
-	foreach(lc, htable_enable_index_union && rel->lateral_relids == NULL ? wanted : NIL)
+	if (!htable_enable_index_union || rel->lateral_relids != NULL)
+		return NULL;
+	foreach_ptr(RestrictInfo, rinfo, wanted)
 	{
-		HtableIndexUse *use = restriction_is_or_clause(lfirst(lc)) ? match_arms(root, rel, lfirst(lc), rinfos) : NULL;
+		HtableIndexUse *use;
 
+		if (!restriction_is_or_clause(rinfo))
+			continue;
+		use = match_arms(root, rel, rinfo, rinfos);
 		if (use != NULL && (best == NULL || effort_of_search(use) < effort_of_search(best)))
 			best = use;
 	}
@@ -298,11 +300,14 @@ union_is_worth_its_risk(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse
 {
 	const HtableRelInfo *info = rel->fdw_private;
 
-	return htable_index_fits_work_mem(use->entries) &&
-		((info->analyzed && has_known_operands(root, use)) ||
-		 info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW ||
-		 htable_cost_rows_read(root, rel, &info->restrictions) >=
-		 MIN_ENTRIES_TO_GIVE_UP + (use->more_indexes + 1) * HTABLE_READ_COST_IN_ROWS);
+	if (!htable_index_fits_work_mem(use->entries))
+		return false;
+	if (info->analyzed && has_known_operands(root, use))
+		return true;
+	if (info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW)
+		return true;
+	return htable_cost_rows_read(root, rel, &info->restrictions) >=
+		MIN_ENTRIES_TO_GIVE_UP + (use->more_indexes + 1) * HTABLE_READ_COST_IN_ROWS;
 }
 
 /* ---- the choice ---- */
@@ -316,7 +321,7 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 	HtableIndexUse *united;
 	List	   *rinfos;
 	List	   *wanted;
-	ListCell   *lc;
+	double		entries_read;
 
 	if (info->indexes == NIL)
 		return NULL;
@@ -324,22 +329,27 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 	wanted = clauses_an_index_could_serve(htable_clauses_classify(root, rel, rinfos));
 	if (join_clauses != NIL)
 		wanted = list_difference_ptr(wanted, rel->baserestrictinfo);
-	foreach(lc, info->indexes)
+	foreach_ptr(const HtableIndex, index, info->indexes)
 	{
-		HtableIndexUse *use = match_clauses_to_index(root, rel, lfirst(lc), rinfos);
+		HtableIndexUse *use = match_clauses_to_index(root, rel, index, rinfos);
+		bool		is_usable = index_serves_clauses(rel, use, wanted) &&
+			(in_batches || htable_index_fits_work_mem(use->entries));
 
-		if (index_serves_clauses(rel, use, wanted) &&
-			(in_batches || htable_index_fits_work_mem(use->entries)) &&
-			(best == NULL || use->entries < best->entries))
+		if (is_usable && (best == NULL || use->entries < best->entries))
 			best = use;
 	}
-	united = join_clauses != NIL ? NULL :
-		choose_union(root, rel, list_difference_ptr(wanted, best != NULL ? best->rinfos : NIL), rinfos);
+	if (join_clauses != NIL)
+		return best;
+	united = choose_union(root, rel, list_difference_ptr(wanted, best != NULL ? best->rinfos : NIL), rinfos);
 	if (united == NULL || !union_is_worth_its_risk(root, rel, united))
 		return best;
+	if (best == NULL)
+		return united;
 	/* A union reads all its entries, but a single index only as many as a LIMIT needs. */
-	return best == NULL || effort_of_search(united) <
-		(in_batches ? Min(best->entries, entries_for_limit(root, rel, best)) : best->entries) ? united : best;
+	entries_read = best->entries;
+	if (in_batches)
+		entries_read = Min(entries_read, entries_for_limit(root, rel, best));
+	return effort_of_search(united) < entries_read ? united : best;
 }
 
 /* Does the query need only the first rows of the relation, in an order that the row key may not give by itself? */
@@ -348,14 +358,18 @@ wants_first_rows_in_order(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 
-	/* LIMIT NULL leaves no tuple fraction. */
-	if (!htable_enable_index_batches || root->sort_pathkeys == NIL || !htable_limit_follows_joins(root) ||
-		(root->rowMarks != NIL && !(info->mapping->has_mvcc && htable_is_all_of_query(root, rel))) ||
-		root->tuple_fraction <= 0 || rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
+	if (!htable_enable_index_batches || root->sort_pathkeys == NIL || !htable_limit_follows_joins(root))
 		return false;
-	return !(IS_OTHER_REL(rel) && info->has_changing_hash) && !htable_may_merge_by_query_order(root, rel) &&
-		(clauses_an_index_could_serve(&info->restrictions) != NIL ||
-		 htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false).pathkeys == NIL);
+	/* A locking clause may skip rows, so it needs the exact order that only the option "mvcc" gives. */
+	if (root->rowMarks != NIL && !(info->mapping->has_mvcc && htable_is_all_of_query(root, rel)))
+		return false;
+	/* LIMIT NULL leaves no tuple fraction. */
+	if (root->tuple_fraction <= 0 || rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
+		return false;
+	if ((IS_OTHER_REL(rel) && info->has_changing_hash) || htable_may_merge_by_query_order(root, rel))
+		return false;
+	return clauses_an_index_could_serve(&info->restrictions) != NIL ||
+		htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false).pathkeys == NIL;
 }
 
 HtableIndexUse *
@@ -364,11 +378,12 @@ htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel)
 	const HtableRelInfo *info = rel->fdw_private;
 	HtableIndexUse *best = NULL;
 	double		fewest = 0;
-	ListCell   *lc;
 
-	foreach(lc, wants_first_rows_in_order(root, rel) ? info->indexes : NIL)
+	if (!wants_first_rows_in_order(root, rel))
+		return NULL;
+	foreach_ptr(const HtableIndex, index, info->indexes)
 	{
-		HtableIndexUse *use = match_clauses_to_index(root, rel, lfirst(lc), rel->baserestrictinfo);
+		HtableIndexUse *use = match_clauses_to_index(root, rel, index, rel->baserestrictinfo);
 		const HtableMapping *key = use->index->entries;
 		double		needed = clamp_row_est(Min(entries_for_limit(root, rel, use), use->entries));
 		Bitmapset  *not_null = NULL;
@@ -392,18 +407,22 @@ htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel)
 		best = use;
 		fewest = needed;
 	}
-	return best != NULL && (best->order.sort_keys = htable_index_sort_keys(root, rel)) != NIL ? best : NULL;
+	if (best == NULL)
+		return NULL;
+	best->order.sort_keys = htable_index_sort_keys(root, rel);
+	return best->order.sort_keys != NIL ? best : NULL;
 }
 
 void
 htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel)
 {
 	HtableRelInfo *info = rel->fdw_private;
+	bool		is_joined = rel->joininfo != NIL || rel->has_eclass_joins;
 	const HtableIndexUse *use;
 
-	if (!htable_enable_index || info->by_keys ||
-		(clauses_an_index_could_serve(&info->restrictions) == NIL && rel->joininfo == NIL && !rel->has_eclass_joins &&
-		 !wants_first_rows_in_order(root, rel)))
+	if (!htable_enable_index || info->by_keys)
+		return;
+	if (clauses_an_index_could_serve(&info->restrictions) == NIL && !is_joined && !wants_first_rows_in_order(root, rel))
 		return;
 	info->indexes = htable_indexes_find(info->mapping, OidIsValid(rel->userid) ? rel->userid : GetUserId(),
 										&root->glob->relationOids);
@@ -438,8 +457,11 @@ htable_index_rematch(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *c
 	if (chosen == NULL)
 		return NULL;
 	if (chosen->arms != NIL)
-		return list_member_ptr(clauses, linitial(chosen->rinfos)) ?
-			match_arms(root, rel, linitial(chosen->rinfos), clauses) : choose_union(root, rel, clauses, clauses);
+	{
+		if (list_member_ptr(clauses, linitial(chosen->rinfos)))
+			return match_arms(root, rel, linitial(chosen->rinfos), clauses);
+		return choose_union(root, rel, clauses, clauses);
+	}
 	use = match_clauses_to_index(root, rel, chosen->index, clauses);
 	use->order = chosen->order;
 	return use;
@@ -510,11 +532,16 @@ htable_index_bounds_page(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUs
 static List *
 describe_first_slice(HtableClauseContext *cx, const HtableIndexUse *use, bool has_slices)
 {
-	double		if_all_match = has_slices ? SLICE_MARGIN * entries_for_limit(cx->root, cx->rel, use) : 0;
-	double		if_spread = if_all_match * Max(cx->rel->tuples / use->entries, 1);
-	bool		is_first = has_slices && if_spread < use->entries;
+	double		if_all_match;
+	double		if_spread;
 
-	return list_make2(makeInteger((int) Min(is_first ? if_spread : if_all_match, PG_INT32_MAX)), makeBoolean(is_first));
+	if (!has_slices)
+		return list_make2(makeInteger(0), makeBoolean(false));
+	if_all_match = SLICE_MARGIN * entries_for_limit(cx->root, cx->rel, use);
+	if_spread = if_all_match * Max(cx->rel->tuples / use->entries, 1);
+	if (if_spread < use->entries)
+		return list_make2(makeInteger((int) Min(if_spread, PG_INT32_MAX)), makeBoolean(true));
+	return list_make2(makeInteger((int) Min(if_all_match, PG_INT32_MAX)), makeBoolean(false));
 }
 
 List *
@@ -531,11 +558,10 @@ htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_pa
 	List	   *unserved = list_difference_ptr(wanted, use->rinfos);
 	const HtableIndexUse *united = choose_union(cx->root, cx->rel, unserved, rinfos);
 	List	   *alternatives = NIL;
-	ListCell   *lc;
 
-	foreach(lc, ((HtableRelInfo *) cx->rel->fdw_private)->indexes)
+	foreach_ptr(const HtableIndex, index, ((HtableRelInfo *) cx->rel->fdw_private)->indexes)
 	{
-		HtableIndexUse *other = match_clauses_to_index(cx->root, cx->rel, lfirst(lc), rinfos);
+		HtableIndexUse *other = match_clauses_to_index(cx->root, cx->rel, index, rinfos);
 
 		if (index_serves_clauses(cx->rel, other, unserved))
 			alternatives = lappend(alternatives, describe_index_in_plan(other, cx->mapping, &cx->exprs));
@@ -543,7 +569,9 @@ htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_pa
 	if (united != NULL)
 		alternatives = lappend(alternatives, describe_index_in_plan(united, cx->mapping, &cx->exprs));
 	planned = lappend(planned, makeInteger((int) Min(expected, PG_INT32_MAX)));
-	planned = lappend(planned, makeInteger(most == 0 ? 0 : (int) Min(Max(most, expected), PG_INT32_MAX)));
+	if (most != 0)
+		most = Max(most, expected);
+	planned = lappend(planned, makeInteger((int) Min(most, PG_INT32_MAX)));
 	return lappend(list_concat(planned, describe_first_slice(cx, use, has_slices)), alternatives);
 }
 
@@ -554,12 +582,14 @@ htable_index_plan_batches(HtableClauseContext *cx, const HtableIndexOrder *order
 	bool		tests_quals = htable_may_test_quals_twice(cx->rel);
 	bool		is_bounded = counts_rows && tests_quals &&
 		list_length(order->sort_keys) == list_length(cx->root->sort_pathkeys);
+	List	   *limit = NIL;
 
+	if (counts_rows || order->sort_keys != NIL)
+		limit = htable_push_limit(cx);
 	/* The list's members are in the order of the enum HtableIndexBatchesPlanItem. */
 	return list_concat(list_make5(makeInteger(order->fixed_parts), makeInteger(order->sorted_parts),
 								  makeBoolean(order->has_all_sort_keys), makeBoolean(order->reversed),
 								  makeInteger(order->wrap_byte)),
 					   list_make5(makeBoolean(order->merges), order->sort_keys, makeBoolean(tests_quals),
-								  makeBoolean(is_bounded),
-								  counts_rows || order->sort_keys != NIL ? htable_push_limit(cx) : NIL));
+								  makeBoolean(is_bounded), limit));
 }

@@ -81,10 +81,12 @@ htable_limit_follows_joins(PlannerInfo *root)
 {
 	Query	   *query = root->parse;
 
-	return query->commandType == CMD_SELECT && query->limitCount != NULL &&
-		query->limitOption == LIMIT_OPTION_COUNT &&
-		limit_is_plain(query->limitCount) && limit_is_plain(query->limitOffset) &&
-		htable_passes_rows_on(query) && !query->hasTargetSRFs &&
+	if (query->commandType != CMD_SELECT || query->limitCount == NULL || query->limitOption != LIMIT_OPTION_COUNT)
+		return false;
+	if (!limit_is_plain(query->limitCount) || !limit_is_plain(query->limitOffset))
+		return false;
+	/* No step between the joins and the LIMIT may change the number of rows. */
+	return htable_passes_rows_on(query) && !query->hasTargetSRFs &&
 		query->setOperations == NULL && !root->hasHavingQual;
 }
 
@@ -108,12 +110,15 @@ bool
 htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, List *local)
 {
 	HtableRelInfo *info = rel->fdw_private;
+	const HtableTableOptions *options;
 
 	/* The kind of relation is tested first, since the foreign path of aggregates has no HtableRelInfo. */
-	return IS_SIMPLE_REL(rel) && htable_enable_limit && local == NIL && info->mapping->options->can->limits &&
-		info->mapping->options->shape != HTABLE_SHAPE_VERSIONS &&
-		info->mapping->options->on_bad_key == HTABLE_ON_BAD_ERROR && htable_limit_counts_rows_of(root, rel) &&
-		pathkeys_contained_in(root->sort_pathkeys, pathkeys);
+	if (!IS_SIMPLE_REL(rel) || !htable_enable_limit || local != NIL)
+		return false;
+	options = info->mapping->options;
+	if (!options->can->limits || options->shape == HTABLE_SHAPE_VERSIONS || options->on_bad_key != HTABLE_ON_BAD_ERROR)
+		return false;
+	return htable_limit_counts_rows_of(root, rel) && pathkeys_contained_in(root->sort_pathkeys, pathkeys);
 }
 
 static bool
@@ -182,9 +187,10 @@ htable_may_take_few_rows(PlannerInfo *root)
 	{
 		if (window_may_stop_early(root))
 			return true;
+		if (root->tuple_fraction > 0 && root->tuple_fraction <= HTABLE_SHORT_READ && !htable_takes_whole(root))
+			return true;
 		/* The outer query's LIMIT is not yet evaluated while its CTEs are planned. */
-		if (root->tuple_fraction <= HTABLE_SHORT_READ && (root->tuple_fraction > 0 ? !htable_takes_whole(root) :
-														  root->processed_tlist == NIL && root->parse->limitCount))
+		if (root->tuple_fraction <= 0 && root->processed_tlist == NIL && root->parse->limitCount != NULL)
 			return true;
 	}
 	return false;

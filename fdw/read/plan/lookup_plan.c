@@ -100,9 +100,12 @@ htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUs
 	RelOptInfo *rel = path->parent;
 	const HtableRelInfo *info = rel->fdw_private;
 	bool		by_limit = lookup == NULL && htable_may_stop_early(root, path->pathkeys);
-	bool		by_join = lookup != NULL ? lookup->early_stop != HTABLE_STOP_NEVER :
-		path->param_info != NULL && is_tested_for_existence(root, rel);
+	bool		by_join;
 
+	if (lookup != NULL)
+		by_join = lookup->early_stop != HTABLE_STOP_NEVER;
+	else
+		by_join = path->param_info != NULL && is_tested_for_existence(root, rel);
 	if (by_limit || !by_join)
 		return by_limit;
 	if (index != NULL)

@@ -30,7 +30,12 @@ Node *
 htable_strip_relabels(Node *node)
 {
 	while (IsA(node, RelabelType) || IsA(node, CoerceToDomain))
-		node = (Node *) (IsA(node, RelabelType) ? ((RelabelType *) node)->arg : ((CoerceToDomain *) node)->arg);
+	{
+		if (IsA(node, RelabelType))
+			node = (Node *) ((RelabelType *) node)->arg;
+		else
+			node = (Node *) ((CoerceToDomain *) node)->arg;
+	}
 	return node;
 }
 
@@ -40,11 +45,13 @@ target_column_of_equality(const HtableMergeAsUpsert *merge, const OpExpr *op, No
 {
 	Node	   *node = htable_strip_relabels(operand);
 	bool		as_text = IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_TEXT_BPCHAR;
-	Var		   *column = (Var *) (as_text ? htable_strip_relabels(linitial(((FuncExpr *) node)->args)) : node);
+	Var		   *column = (Var *) node;
 	Oid			family;
 	Oid			left;
 	Oid			right;
 
+	if (as_text)
+		column = (Var *) htable_strip_relabels(linitial(((FuncExpr *) node)->args));
 	if (!IsA(column, Var) || column->varno != merge->query->resultRelation || column->varattno <= 0)
 		return NULL;
 	/* Two char(n) values are equal if and only if they are equal as text. */
@@ -54,7 +61,9 @@ target_column_of_equality(const HtableMergeAsUpsert *merge, const OpExpr *op, No
 		return NULL;
 	/* Cross-type equality may not be transitive, as with timestamps in the hour that repeats when clocks go back. */
 	op_input_types(op->opno, &left, &right);
-	return left == right || family == INTEGER_BTREE_FAM_OID ? column : NULL;
+	if (left != right && family != INTEGER_BTREE_FAM_OID)
+		return NULL;
+	return column;
 }
 
 /* Expression mutator: replaces each target column by the value that the INSERT action gives it. */
@@ -99,10 +108,12 @@ column_joined_to_inserted_value(HtableMergeAsUpsert *merge, Node *condition)
 	{
 		const Var  *column = target_column_of_equality(merge, op, list_nth(op->args, side));
 		Node	   *source = list_nth(op->args, 1 - side);
-		const TargetEntry *entry = column != NULL ?
-			get_tle_by_resno(merge->insert->targetList, column->varattno) : NULL;
+		const TargetEntry *entry;
 		String	   *name;
 
+		if (column == NULL)
+			continue;
+		entry = get_tle_by_resno(merge->insert->targetList, column->varattno);
 		if (entry == NULL || !equal(strip_implicit_coercions((Node *) entry->expr), strip_implicit_coercions(source)))
 			continue;
 		name = makeString(get_attname(merge->target->relid, column->varattno, false));
@@ -121,11 +132,10 @@ static bool
 merge_joins_on_row_key(HtableMergeAsUpsert *merge)
 {
 	List	   *names = NIL;
-	const ListCell *lc;
 
-	foreach(lc, make_ands_implicit((Expr *) compat_merge_condition(merge->query)))
+	foreach_ptr(Node, condition, make_ands_implicit((Expr *) compat_merge_condition(merge->query)))
 	{
-		String	   *name = column_joined_to_inserted_value(merge, lfirst(lc));
+		String	   *name = column_joined_to_inserted_value(merge, condition);
 
 		if (name == NULL)
 			return false;
@@ -255,7 +265,6 @@ convert_to_upsert(const HtableMergeAsUpsert *merge)
 {
 	Query	   *query = merge->query;
 	OnConflictExpr *conflict = makeNode(OnConflictExpr);
-	const ListCell *lc;
 
 	conflict->action = ONCONFLICT_UPDATE;
 	conflict->onConflictSet = merge->set;
@@ -264,12 +273,12 @@ convert_to_upsert(const HtableMergeAsUpsert *merge)
 	compat_clear_merge_fields(query);
 	query->commandType = CMD_INSERT;
 	query->targetList = merge->insert->targetList;
-	if (merge->mismatches != NIL)
-		add_junk_column(query, list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) :
-						linitial(merge->mismatches),
-						HTABLE_MERGE_MISMATCH_COLUMN);
-	foreach(lc, merge->inputs)
-		add_junk_column(query, lfirst(lc), HTABLE_MERGE_INPUT_COLUMN);
+	if (list_length(merge->mismatches) == 1)
+		add_junk_column(query, linitial(merge->mismatches), HTABLE_MERGE_MISMATCH_COLUMN);
+	else if (merge->mismatches != NIL)
+		add_junk_column(query, make_orclause(merge->mismatches), HTABLE_MERGE_MISMATCH_COLUMN);
+	foreach_ptr(Expr, input, merge->inputs)
+		add_junk_column(query, input, HTABLE_MERGE_INPUT_COLUMN);
 	query->override = merge->insert->override;
 	query->onConflict = conflict;
 	merge->target->inh = false;

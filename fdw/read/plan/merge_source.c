@@ -37,14 +37,13 @@ merge_source_begin(CustomScanState *node, EState *estate, int eflags)
 {
 	MergeSourceState *state = (MergeSourceState *) node;
 	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
-	const ListCell *lc;
 
 	outerPlanState(node) = ExecInitNode(outerPlan(plan), estate, eflags);
 	state->relid = linitial_oid(linitial(plan->custom_private));
 	state->mismatch = ExecFindJunkAttributeInTlist(plan->scan.plan.targetlist, HTABLE_MERGE_MISMATCH_COLUMN);
 	state->deferred = lsecond(plan->custom_private);
-	foreach(lc, state->deferred)
-		state->values = lappend(state->values, ExecInitExpr(lsecond(lfirst(lc)), &node->ss.ps));
+	foreach_ptr(List, deferred_value, state->deferred)
+		state->values = lappend(state->values, ExecInitExpr(lsecond(deferred_value), &node->ss.ps));
 }
 
 static void
@@ -173,15 +172,14 @@ static void
 plan_deferred_insert_exprs(PlannedStmt *planned, List *deferred, List *targets)
 {
 	AttrNumber	before = ExecFindJunkAttributeInTlist(targets, HTABLE_MERGE_INPUT_COLUMN) - 1;
-	const ListCell *lc;
 
-	foreach(lc, deferred)
+	foreach_ptr(List, deferred_value, deferred)
 	{
 		List	   *relations;
 		List	   *items;
 
-		offset_input_vars(lsecond(lfirst(lc)), &before);
-		lsecond(lfirst(lc)) = compat_expression_planner_with_deps(lsecond(lfirst(lc)), &relations, &items);
+		offset_input_vars(lsecond(deferred_value), &before);
+		lsecond(deferred_value) = compat_expression_planner_with_deps(lsecond(deferred_value), &relations, &items);
 		planned->relationOids = list_concat(planned->relationOids, relations);
 		planned->invalItems = list_concat(planned->invalItems, items);
 	}

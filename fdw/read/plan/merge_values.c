@@ -59,14 +59,15 @@ function_is_safe_to_run_early(Oid function)
 {
 	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
 	Form_pg_proc proc;
+	bool		has_trusted_name;
 	bool		harmless;
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for function %u", function);
 	proc = (Form_pg_proc) GETSTRUCT(tuple);
+	has_trusted_name = function < FirstNormalObjectId || proc->prolang == ClanguageId;
 	harmless = (proc->proleakproof && proc->provolatile != PROVOLATILE_VOLATILE) ||
-		((function < FirstNormalObjectId || proc->prolang == ClanguageId) &&
-		 name_is_in_list(NameStr(proc->proname), harmless_functions));
+		(has_trusted_name && name_is_in_list(NameStr(proc->proname), harmless_functions));
 	ReleaseSysCache(tuple);
 	return harmless;
 }
@@ -196,8 +197,9 @@ has_conditional_subselect(Node *node, void *context)
 		return false;
 	if (IsA(node, SubLink))
 		return contain_volatile_functions(node);
-	return always_evaluates_all_arguments(node) ? expression_tree_walker(node, has_conditional_subselect, context) :
-		contain_subplans(node);
+	if (always_evaluates_all_arguments(node))
+		return expression_tree_walker(node, has_conditional_subselect, context);
+	return contain_subplans(node);
 }
 
 /* Expression mutator: moves each Var, Param and sub-select, which only the planner can resolve, to merge->inputs. */
@@ -269,6 +271,15 @@ make_excluded_column_ref(UpdateTranslation *translation, const TargetEntry *inse
 	return (Node *) makeVar(merge->excluded, inserted->resno, exprType(expr), exprTypmod(expr), exprCollation(expr), 0);
 }
 
+/* Does a cast of an integer to the expression's type preserve its value, unless it fails? */
+static bool
+cast_preserves_integer(const Node *cast)
+{
+	Oid			type = exprType(cast);
+
+	return htable_type_is_integer(getBaseType(type)) || (type == NUMERICOID && exprTypmod(cast) < 0);
+}
+
 /* Returns the column of EXCLUDED that has the value of the expression, or NULL. */
 static Node *
 find_excluded_column_for_expr(UpdateTranslation *translation, Node *node)
@@ -292,10 +303,8 @@ find_excluded_column_for_expr(UpdateTranslation *translation, Node *node)
 		else if (IsA(entry->expr, RelabelType) && equal(((RelabelType *) entry->expr)->arg, node))
 			column = (Node *) makeRelabelType((Expr *) make_excluded_column_ref(translation, entry), exprType(node),
 											  exprTypmod(node), exprCollation(node), COERCE_IMPLICIT_CAST);
-		/* These casts preserve an integer or fail, so casting back yields the source's value. */
-		else if (is_cast && htable_type_is_integer(exprType(node)) &&
-				 (htable_type_is_integer(getBaseType(type)) ||
-				  (type == NUMERICOID && exprTypmod((Node *) entry->expr) < 0)))
+		/* Casting back yields the source's value. */
+		else if (is_cast && htable_type_is_integer(exprType(node)) && cast_preserves_integer((Node *) entry->expr))
 			column = coerce_to_target_type(NULL, make_excluded_column_ref(translation, entry), type, exprType(node), -1,
 										   COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
 		translation->is_cast |= is_cast && column == NULL;
@@ -314,7 +323,9 @@ replace_source_by_excluded(Node *node, void *context)
 	bool		runs_for_updated_rows_only = translation->runs_for_updated_rows_only;
 	Node	   *result;
 
-	if (node == NULL || IsA(node, Const) || IsA(node, Param) || (IsA(node, Var) && ((Var *) node)->varno == target))
+	if (node == NULL || IsA(node, Const) || IsA(node, Param))
+		return copyObject(node);
+	if (IsA(node, Var) && ((Var *) node)->varno == target)
 		return copyObject(node);
 	if (IsA(node, Query))
 	{
@@ -362,8 +373,10 @@ htable_merge_translate_update(HtableMergeAsUpsert *merge)
 		merge->set = lappend(merge->set, translate_update_set_entry(&translation, tle));
 	if (merge->where == NULL)
 		merge->needed = bms_add_members(merge->needed, merge->assigned);
-	return !translation.has_missing_value ? NULL :
-		!translation.is_cast ? "The UPDATE takes something from the source that is not inserted." :
-		"The UPDATE takes something from the source that is not inserted, or only after a cast. "
+	if (!translation.has_missing_value)
+		return NULL;
+	if (!translation.is_cast)
+		return "The UPDATE takes something from the source that is not inserted.";
+	return "The UPDATE takes something from the source that is not inserted, or only after a cast. "
 		"Give it its column's type in the source.";
 }

@@ -72,9 +72,10 @@ estimate_cells_per_row(const HtableMapping *mapping, const Bitmapset *columns, b
 	{
 		const HtableColumn *column = mapping->columns[i];
 
-		if (column == NULL || !(all || bms_is_member(i + 1, columns)) || htable_column_repeats_cell(column) ||
-			(column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP &&
-			 column->kind != HTABLE_COLUMN_VALUE))
+		if (column == NULL || !(all || bms_is_member(i + 1, columns)) || htable_column_repeats_cell(column))
+			continue;
+		if (column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP &&
+			column->kind != HTABLE_COLUMN_VALUE)
 			continue;
 		n += column->kind == HTABLE_COLUMN_MAP ? DEFAULT_CELLS_PER_MAP_COLUMN : 1;
 		*bytes += htable_cost_cell_bytes(mapping, column);
@@ -112,8 +113,11 @@ htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel)
 static bool
 is_range_test(const RestrictInfo *info)
 {
-	Oid			estimator = IsA(info->clause, OpExpr) ? get_oprrest(((OpExpr *) info->clause)->opno) : InvalidOid;
+	Oid			estimator;
 
+	if (!IsA(info->clause, OpExpr))
+		return false;
+	estimator = get_oprrest(((OpExpr *) info->clause)->opno);
 	return estimator == F_SCALARLTSEL || estimator == F_SCALARLESEL || estimator == F_SCALARGTSEL ||
 		estimator == F_SCALARGESEL;
 }
@@ -126,15 +130,20 @@ choose_conditions_to_check_locally(PlannerInfo *root, RelOptInfo *rel, Cost comp
 	double		least = rel->tuples * htable_cost_part_sent(root, rel, &info->restrictions, NIL);
 	double		sent = least;
 
-	for (int i = 0; i < list_length(rel->baserestrictinfo) && read >= MIN_ROWS_READ_TO_FILTER_LOCALLY; i++)
+	if (read < MIN_ROWS_READ_TO_FILTER_LOCALLY)
+		return;
+	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
 	{
 		const HtableClause *clause = &info->restrictions.clauses[i];
 		List	   *unsent;
-		double		tests = clause_becomes_cell_filter(clause) ?
-			estimate_filter_comparisons(root, clause->cond, info->restrictions.exprs, 1) : 0;
-		Cost		saved = tests * comparison_cost;
+		double		tests;
+		Cost		saved;
 		double		more;
 
+		if (!clause_becomes_cell_filter(clause))
+			continue;
+		tests = estimate_filter_comparisons(root, clause->cond, info->restrictions.exprs, 1);
+		saved = tests * comparison_cost;
 		/* The statistics of a state or a flag age fast, since nothing analyzes foreign tables by itself. */
 		if (tests == 0 ||
 			(tests < OR_ARM_COMPARISON_COST_FACTOR && !is_range_test(list_nth(rel->baserestrictinfo, i))))
@@ -154,10 +163,12 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 {
 	HtableRelInfo *info = rel->fdw_private;
 	const HtableCapabilities *can = info->mapping->options->can;
+	bool		has_shape_row = info->mapping->options->shape == HTABLE_SHAPE_ROW;
 	Bitmapset  *wanted;
 	double		stored = 1;
 	double		seen = 1;
 	double		bytes = 0;
+	bool		scans_with_filter;
 	Cost		comparison;
 
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
@@ -174,16 +185,22 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 
 		stored = estimate_cells_per_row(info->mapping, NULL, true, &info->row.stored_bytes);
 		seen = estimate_cells_per_row(info->mapping, wanted, all, &info->row.bytes);
-		if (can->has_servers && info->mapping->options->shape == HTABLE_SHAPE_ROW)
-			bytes = htable_columns_family_bytes(info, all ? htable_declared_families(info->mapping) :
-												htable_used_families(info->mapping, wanted));
+		if (can->has_servers && has_shape_row)
+		{
+			if (all)
+				bytes = htable_columns_family_bytes(info, htable_declared_families(info->mapping));
+			else
+				bytes = htable_columns_family_bytes(info, htable_used_families(info->mapping, wanted));
+		}
 	}
-	comparison = FILTER_COST_PER_CELL_COMPARISON *
-		(info->mapping->is_packed ? Max(seen, PACKED_COMPARISON_CELLS) : seen);
+	if (info->mapping->is_packed)
+		comparison = FILTER_COST_PER_CELL_COMPARISON * Max(seen, PACKED_COMPARISON_CELLS);
+	else
+		comparison = FILTER_COST_PER_CELL_COMPARISON * seen;
 	info->row.read = can->row_read_cost + can->cell_read_cost * stored +
 		BYTE_READ_COST * Max(bytes - BYTES_IN_ROW_READ_COST, 0) + comparison * info->tests;
 	info->row.send = can->cell_send_cost * seen + can->byte_send_cost * info->row.bytes;
-	if (info->tests > 0 && info->analyzed && !info->by_keys && info->mapping->options->shape == HTABLE_SHAPE_ROW &&
-		htable_takes_whole(root))
+	scans_with_filter = info->tests > 0 && !info->by_keys;
+	if (scans_with_filter && info->analyzed && has_shape_row && htable_takes_whole(root))
 		choose_conditions_to_check_locally(root, rel, comparison);
 }

@@ -66,9 +66,9 @@ estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts, b
 	/* PostgreSQL lets many groups grow with the table.  If they have not, a seek gains much; if so, it has a budget. */
 	groups = Min(groups, Max(info->analyzed_rows, 1));
 	/* Key ranges select whole groups, so their share of the rows is their share of the groups. */
-	return clamp_row_est(groups *
-						 (info->restrictions.skip != NULL || info->restrictions.single[0] ? 1 :
-						  Min(htable_cost_rows_read(root, rel, &info->restrictions) / Max(rel->tuples, 1), 1)));
+	if (info->restrictions.skip == NULL && !info->restrictions.single[0])
+		groups *= Min(htable_cost_rows_read(root, rel, &info->restrictions) / Max(rel->tuples, 1), 1);
+	return clamp_row_est(groups);
 }
 
 static Cost
@@ -146,11 +146,16 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 static double
 estimate_count(PlannerInfo *root, Node *count, double if_absent)
 {
-	const Const *value = count != NULL ? (Const *) estimate_expression_value(root, count) : NULL;
+	const Const *value;
 
-	if (value == NULL || !IsA(value, Const))
-		return value == NULL ? if_absent : DEFAULT_ROWS_PER_GROUP;
-	return value->constisnull ? if_absent : Min(Max(DatumGetInt64(value->constvalue), if_absent), PG_INT32_MAX / 2);
+	if (count == NULL)
+		return if_absent;
+	value = (Const *) estimate_expression_value(root, count);
+	if (!IsA(value, Const))
+		return DEFAULT_ROWS_PER_GROUP;
+	if (value->constisnull)
+		return if_absent;
+	return Min(Max(DatumGetInt64(value->constvalue), if_absent), PG_INT32_MAX / 2);
 }
 
 void
@@ -163,8 +168,8 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	double		count = estimate_count(root, rows->count, 1) + estimate_count(root, rows->offset, 0);
 	int			passes = 1 + rows->both_ends;
 	int			reads = 1 + 2 * list_length(rows->within.signed_parts) + rows->with_ties;
-	Cost		startup = rpc_cost_of_one_seek(&path->path) + (info->restrictions.skip != NULL ?
-															   info->restrictions.skip->cost : 0);
+	Cost		skip_cost = info->restrictions.skip != NULL ? info->restrictions.skip->cost : 0;
+	Cost		startup = rpc_cost_of_one_seek(&path->path) + skip_cost;
 	Cost		all_rows = path->path.total_cost - startup;
 	Cost		steps_back = rows->within.reversed ? (count - 1) * HTABLE_REVERSE_STEP_ROWS * info->row.read : 0;
 	double		affordable = SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / passes /
@@ -175,16 +180,18 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	bool		must_stay_reversed = boolVal(linitial(path->fdw_private)) && path->path.pathkeys != NIL;
 	double		most_groups = groups;
 	double		rows_read = htable_cost_rows_read(root, rel, &info->restrictions);
+	bool		may_have_dependent_parts = fewest_groups < groups && info->mapping->options->can->has_servers;
+	double		matches = rows_read;
 
 	/* Without statistics a filter is taken to be common, unless that would displace an index. */
-	double		matches = info->analyzed || htable_index_choose(root, rel, NIL) != NULL ? path->path.rows : rows_read;
+	if (info->analyzed || htable_index_choose(root, rel, NIL) != NULL)
+		matches = path->path.rows;
 
 	/*
 	 * If seeking pays only where key parts depend on each other, a short trial finds out whether they do.  If they do
 	 * not, the scan must be free to read the rest forward, so it promises no descending order.
 	 */
-	if (fewest_groups < groups && info->mapping->options->can->has_servers &&
-		(!must_stay_reversed || htable_takes_whole(root)) &&
+	if (may_have_dependent_parts && (!must_stay_reversed || htable_takes_whole(root)) &&
 		cost_of_seeking_all_groups(&path->path, groups, reads * passes) + steps_back * groups >=
 		all_rows * (1 - groups * count * passes / path->path.rows))
 	{

@@ -23,10 +23,11 @@
 void
 htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping)
 {
-	/* DuckDB adds this predicate to each query of a table that has statistics. */
-	const char *duckdb = debug_query_string != NULL && strstr(debug_query_string, "ctid BETWEEN") != NULL ?
-		" In DuckDB, run SET pg_use_ctid_scan = false." : "";
+	const char *duckdb = "";
 
+	/* DuckDB adds this predicate to each query of a table that has statistics. */
+	if (debug_query_string != NULL && strstr(debug_query_string, "ctid BETWEEN") != NULL)
+		duckdb = " In DuckDB, run SET pg_use_ctid_scan = false.";
 	for (int attno = -1; attno > FirstLowInvalidHeapAttributeNumber; attno--)
 	{
 		if (attno != TableOidAttributeNumber &&
@@ -65,8 +66,12 @@ static bool
 expr_is_ctid(Node *expr, Index rti)
 {
 	while (IsA(expr, CoerceViaIO) || IsA(expr, RelabelType))
-		expr = IsA(expr, CoerceViaIO) ? (Node *) ((CoerceViaIO *) expr)->arg
-			: (Node *) ((RelabelType *) expr)->arg;
+	{
+		if (IsA(expr, CoerceViaIO))
+			expr = (Node *) ((CoerceViaIO *) expr)->arg;
+		else
+			expr = (Node *) ((RelabelType *) expr)->arg;
+	}
 	return IsA(expr, Var) && ((Var *) expr)->varno == (int) rti &&
 		((Var *) expr)->varattno == SelfItemPointerAttributeNumber;
 }

@@ -6,17 +6,23 @@
 
 #include "utils/fmgroids.h"
 
+static bool
+sample_takes_all_rows(const TableSampleClause *sample)
+{
+	const Const *percent;
+
+	if (sample->tsmhandler != F_BERNOULLI && sample->tsmhandler != F_SYSTEM)
+		return false;
+	percent = linitial(sample->args);
+	return IsA(percent, Const) && !percent->constisnull && DatumGetFloat4(percent->constvalue) == 100;
+}
+
 /* PostgreSQL refuses TABLESAMPLE on a foreign table, but returns all rows of a foreign partition or child. */
 void
 htable_refuse_sample_of_foreign_table(RelOptInfo *rel, const RangeTblEntry *table)
 {
-	const TableSampleClause *sample = table->tablesample;
-	const Const *percent = sample->tsmhandler == F_BERNOULLI || sample->tsmhandler == F_SYSTEM ?
-		linitial(sample->args) : NULL;
-
 	if (table->relkind != RELKIND_FOREIGN_TABLE || IS_DUMMY_REL(rel) ||
-		!htable_is_ours(GetFdwRoutineByRelId(table->relid)) ||
-		(percent != NULL && IsA(percent, Const) && !percent->constisnull && DatumGetFloat4(percent->constvalue) == 100))
+		!htable_is_ours(GetFdwRoutineByRelId(table->relid)) || sample_takes_all_rows(table->tablesample))
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -49,9 +49,10 @@ first_partition_is_local(Oid relid)
 {
 	Relation	target = table_open(relid, NoLock);
 	const PartitionDescData *partitions = target->rd_partdesc;
-	Oid			first = partitions != NULL && partitions->nparts > 0 && !partitions->detached_exist ?
-		partitions->oids[0] : InvalidOid;
+	Oid			first = InvalidOid;
 
+	if (partitions != NULL && partitions->nparts > 0 && !partitions->detached_exist)
+		first = partitions->oids[0];
 	table_close(target, NoLock);
 	return OidIsValid(first) && get_rel_relkind(first) == RELKIND_RELATION;
 }
@@ -120,11 +121,15 @@ record_partition_key_columns(HtableUniqueKey *key, Relation parent, bool has_sev
 	while ((offset = bms_next_member(used, offset)) >= 0)
 	{
 		AttrNumber	attnum = offset + FirstLowInvalidHeapAttributeNumber;
-		Form_pg_attribute column = attnum > 0 ? TupleDescAttr(RelationGetDescr(parent), attnum - 1) : NULL;
-		String	   *name = column != NULL ? makeString(pstrdup(NameStr(column->attname))) : NULL;
+		Form_pg_attribute column = NULL;
+		String	   *name = NULL;
 
-		if (name != NULL)
+		if (attnum > 0)
+		{
+			column = TupleDescAttr(RelationGetDescr(parent), attnum - 1);
+			name = makeString(pstrdup(NameStr(column->attname)));
 			key->early_names = list_append_unique(key->early_names, name);
+		}
 		if (!has_several_partitions || key->obstacle != NULL)
 			continue;
 		if (name == NULL || !list_member(key->names, name))
@@ -169,7 +174,9 @@ record_generated_column_inputs(HtableUniqueKey *key, Relation leaf)
 {
 	TupleDesc	desc = RelationGetDescr(leaf);
 
-	for (int i = 0; desc->constr != NULL && desc->constr->has_generated_stored && i < desc->natts; i++)
+	if (desc->constr == NULL || !desc->constr->has_generated_stored)
+		return;
+	for (int i = 0; i < desc->natts; i++)
 	{
 		if (TupleDescAttr(desc, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
 			record_columns_read_before_insert(key, leaf, build_column_default(leaf, i + 1));
@@ -293,23 +300,23 @@ describe_key(Oid relid, bool allows_local, bool is_of_cells)
 	key = palloc0(sizeof(HtableUniqueKey));
 	key->is_of_cells = is_of_cells;
 	key->relids = list_concat(list_concat_copy(hierarchy.parents, hierarchy.leaves), hierarchy.local_leaves);
-	key->only_table = list_length(hierarchy.leaves) == 1 && hierarchy.local_leaves == NIL ?
-		linitial_oid(hierarchy.leaves) : InvalidOid;
-	foreach_oid(leave_oid, hierarchy.leaves)
+	if (list_length(hierarchy.leaves) == 1 && hierarchy.local_leaves == NIL)
+		key->only_table = linitial_oid(hierarchy.leaves);
+	foreach_oid(leaf_oid, hierarchy.leaves)
 	{
-		Relation	leaf = try_relation_open(leave_oid, AccessShareLock);
+		Relation	leaf = try_relation_open(leaf_oid, AccessShareLock);
 
 		if (leaf == NULL)
 			continue;
 		/* It may have been moved back during the wait for its lock. */
 		if (leaf->rd_rel->relkind == RELKIND_RELATION)
-			hierarchy.local_leaves = lappend_oid(hierarchy.local_leaves, leave_oid);
+			hierarchy.local_leaves = lappend_oid(hierarchy.local_leaves, leaf_oid);
 		else
 			same_key = same_key && record_row_key_of_partition(key, leaf);
 		relation_close(leaf, AccessShareLock);
 	}
-	foreach_oid(leave_oid, hierarchy.local_leaves)
-		same_key = same_key && allows_local && key->names != NIL && has_only_this_key(key, leave_oid);
+	foreach_oid(leaf_oid, hierarchy.local_leaves)
+		same_key = same_key && allows_local && key->names != NIL && has_only_this_key(key, leaf_oid);
 	if (!same_key || key->names == NIL)
 		return NULL;
 	foreach_oid(parent_oid, hierarchy.parents)
@@ -343,11 +350,10 @@ const char *
 htable_unique_key_column_list(const HtableUniqueKey *key)
 {
 	StringInfoData text;
-	const ListCell *lc;
 
 	initStringInfo(&text);
-	foreach(lc, key->names)
-		appendStringInfo(&text, "%s%s", text.len > 0 ? ", " : "", quote_identifier(strVal(lfirst(lc))));
+	foreach_ptr(String, name, key->names)
+		appendStringInfo(&text, "%s%s", text.len > 0 ? ", " : "", quote_identifier(strVal(name)));
 	return text.data;
 }
 
@@ -375,7 +381,9 @@ htable_why_row_key_is_no_primary_key(const HtableMapping *mapping)
 
 	if (key == NULL || mapping->as_of != NULL)
 		return "It shows no row key, or can show several rows for one.";
-	for (int i = 0; i < mapping->nkeys && key->obstacle == NULL; i++)
+	if (key->obstacle != NULL)
+		return key->obstacle;
+	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		if (!mapping->keys[i].column->not_null)
 			return psprintf("Its key column \"%s\" is not declared NOT NULL.", mapping->keys[i].column->name);
@@ -384,18 +392,15 @@ htable_why_row_key_is_no_primary_key(const HtableMapping *mapping)
 							"Give the column the format \"canonical\", or the table the option \"exclusive\".",
 							mapping->keys[i].column->name);
 	}
-	return key->obstacle;
+	return NULL;
 }
 
 static bool
 has_left_join(const Query *query)
 {
-	ListCell   *lc;
-
-	foreach(lc, query->rtable)
+	foreach_node(RangeTblEntry, rte, query->rtable)
 	{
-		if (lfirst_node(RangeTblEntry, lc)->rtekind == RTE_JOIN &&
-			lfirst_node(RangeTblEntry, lc)->jointype == JOIN_LEFT)
+		if (rte->rtekind == RTE_JOIN && rte->jointype == JOIN_LEFT)
 			return true;
 	}
 	return false;
@@ -409,8 +414,9 @@ htable_unique_key_add_index(PlannerInfo *root, RelOptInfo *rel)
 	const HtableMapping *mapping;
 	IndexOptInfo *index;
 
-	if (!htable_enable_unique_key || rel->reloptkind != RELOPT_BASEREL || table->inh || !has_left_join(root->parse) ||
-		!htable_has_relation(table->relid))
+	if (!htable_enable_unique_key || rel->reloptkind != RELOPT_BASEREL || table->inh)
+		return;
+	if (!has_left_join(root->parse) || !htable_has_relation(table->relid))
 		return;
 	mapping = htable_mapping_make(table->relid);
 	if (mapping->options->shape != HTABLE_SHAPE_ROW || mapping->nkeys == 0 || mapping->as_of != NULL)
