@@ -61,7 +61,16 @@ why_relation_cannot_be_index(const HtableMapping *table, Oid relid)
 		return "The table's schema has no other foreign table of this name.";
 	if (htable_owner_of_relation(relid) != htable_owner_of_relation(table->relid))
 		return "It has another owner than the table.";
-	return GetForeignServerIdByRelId(relid) != table->serverid ? "It has another foreign server than the table." : NULL;
+	if (GetForeignServerIdByRelId(relid) != table->serverid)
+		return "It has another foreign server than the table.";
+	return NULL;
+}
+
+/* Returns the indexes in Phoenix's catalog of a table, whose definition is NULL if Phoenix does not know it. */
+static const List *
+phoenix_indexes_of(const HtablePhoenixDefinition *definition)
+{
+	return definition != NULL ? definition->indexes : NIL;
 }
 
 /* Resolves one name of the option "indexes".  `definition` is the table's Phoenix definition, or NULL. */
@@ -83,7 +92,7 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 		resolved.obstacle = "It is not a valid foreign table of shape \"row\" with a row key and without as_of.";
 		return resolved;
 	}
-	foreach_ptr(const HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
+	foreach_ptr(const HtablePhoenixIndex, index, phoenix_indexes_of(definition))
 	{
 		if (index->table->hbase_name != NULL && strcmp(index->table->hbase_name, entries->options->table_name) == 0 &&
 			strcmp(entries->table_name, table->table_name) != 0)
@@ -97,9 +106,10 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 const rc_net_compared *
 htable_find_compared_cell(const rc_netrow *net, const HtableColumn *column)
 {
-	return net->ncompared == 0 ? NULL :
-		bsearch(&((rc_net_compared) {column->family, column->qualifier}), net->compared, net->ncompared,
-				sizeof(rc_net_compared), htable_column_order);
+	if (net->ncompared == 0)
+		return NULL;
+	return bsearch(&((rc_net_compared) {column->family, column->qualifier}), net->compared, net->ncompared,
+				   sizeof(rc_net_compared), htable_column_order);
 }
 
 /* Does `written` give the column the value that the change's condition on its cell requires? */
@@ -107,18 +117,25 @@ static bool
 repeats_compared_value(const HtableColumn *column, const rc_netrow *net, rc_bytes written)
 {
 	const rc_net_compared *compared = htable_find_compared_cell(net, column);
-	rc_bytes	old = compared != NULL ? compared->value : (rc_bytes) {0};
+	rc_bytes	old;
 
-	return compared != NULL && htable_take_value_of_column(column, &old) &&
-		htable_take_value_of_column(column, &written) &&
-		(old.data != NULL && written.data != NULL ? rc_bytes_equal(old, written) : old.data == written.data);
+	if (compared == NULL)
+		return false;
+	old = compared->value;
+	if (!htable_take_value_of_column(column, &old) || !htable_take_value_of_column(column, &written))
+		return false;
+	if (old.data == NULL || written.data == NULL)
+		return old.data == written.data;
+	return rc_bytes_equal(old, written);
 }
 
 bool
 htable_change_may_write_columns(const List *columns, const rc_netrow *net, bool ignores_same_values)
 {
-	if (rc_netrow_has_any_family(&net->emptied) || net->nversions > 0 ||
-		(net->ncells > 0 && (net->nexists == 0 || rc_netrow_has_any_family(&net->absent))))
+	if (rc_netrow_has_any_family(&net->emptied) || net->nversions > 0)
+		return true;
+	/* The change may create the row. */
+	if (net->ncells > 0 && (net->nexists == 0 || rc_netrow_has_any_family(&net->absent)))
 		return true;
 	foreach_ptr(const HtableColumn, column, columns)
 	{
@@ -138,16 +155,33 @@ htable_columns_read_for_indexes(const HtableMapping *table, CmdType operation, c
 	foreach_ptr(const HtableIndexDefinition, definition, table->own_indexes)
 	{
 		Bitmapset  *cells = NULL;
+		bool		needs_old_values;
 
 		foreach_ptr(HtableColumn, column, htable_indexed_columns(table, definition))
 		{
 			if (column->kind == HTABLE_COLUMN_CELL)
 				cells = bms_add_member(cells, column->attnum);
 		}
-		if (operation == CMD_DELETE ? definition->is_unique : bms_overlap(cells, written))
+		needs_old_values = operation == CMD_DELETE ? definition->is_unique : bms_overlap(cells, written);
+		if (needs_old_values)
 			read = bms_join(read, cells);
 	}
 	return read;
+}
+
+/* Returns why an INSERT or UPDATE would need new entries in an application's index, or NULL. */
+static const char *
+why_write_needs_entries(const HtableMapping *table, const HtableIndex *index, CmdType operation,
+						const Bitmapset *written)
+{
+	if (operation == CMD_INSERT)
+		return "The statement inserts rows.";
+	for (int i = 0; i < table->natts; i++)
+	{
+		if (index->entries->columns[i] != NULL && htable_write_may_change_column(table, table->columns[i], written))
+			return psprintf("The statement or a trigger may change column \"%s\".", table->columns[i]->name);
+	}
+	return NULL;
 }
 
 void
@@ -170,14 +204,8 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 		IndexNameResolution resolved = resolve_index_name(table, name, definition);
 		const char *reason = resolved.obstacle;
 
-		if (resolved.application_index != NULL && operation == CMD_INSERT)
-			reason = "The statement inserts rows.";
-		for (int i = 0; resolved.application_index != NULL && i < table->natts && reason == NULL; i++)
-		{
-			if (resolved.application_index->entries->columns[i] != NULL &&
-				htable_write_may_change_column(table, table->columns[i], written))
-				reason = psprintf("The statement or a trigger may change column \"%s\".", table->columns[i]->name);
-		}
+		if (resolved.application_index != NULL)
+			reason = why_write_needs_entries(table, resolved.application_index, operation, written);
 		if (reason != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -194,8 +222,9 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 static List *
 append_index_unless_avoided(List *indexes, HtableConnection *connection, HtableIndex *index)
 {
-	return htable_session_now(connection) < get_index_access_entry(connection, index)->avoided_until ?
-		indexes : lappend(indexes, index);
+	if (htable_session_now(connection) < get_index_access_entry(connection, index)->avoided_until)
+		return indexes;
+	return lappend(indexes, index);
 }
 
 /* Appends a Phoenix index to the list if it is usable. `alias` is its name in the option "indexes", or NULL. */
@@ -244,12 +273,13 @@ find_own_indexes(HtableConnection *connection, const HtableMapping *table)
 static List *
 find_usable_indexes(HtableConnection *connection, const HtableMapping *table, List **relids)
 {
-	const HtablePhoenixDefinition *definition =
-		htable_may_be_phoenix_table(table) ? htable_phoenix_planner_definition(connection, table) : NULL;
-	List	   *unnamed = definition != NULL ? list_copy(definition->indexes) : NIL;
+	const HtablePhoenixDefinition *definition = NULL;
+	List	   *unnamed;
 	List	   *indexes = NIL;
-	ListCell   *lc;
 
+	if (htable_may_be_phoenix_table(table))
+		definition = htable_phoenix_planner_definition(connection, table);
+	unnamed = list_copy(phoenix_indexes_of(definition));
 	foreach_ptr(const char, name, htable_option_key_names(table->options->indexes))
 	{
 		IndexNameResolution resolved = resolve_index_name(table, name, definition);
@@ -266,8 +296,8 @@ find_usable_indexes(HtableConnection *connection, const HtableMapping *table, Li
 		else
 			warn_of_unused_index(table, name, resolved.obstacle, INVALID_INDEX_HINT);
 	}
-	foreach(lc, unnamed)
-		indexes = add_phoenix_index(indexes, connection, table, definition, lfirst(lc), NULL);
+	foreach_ptr(const HtablePhoenixIndex, index, unnamed)
+		indexes = add_phoenix_index(indexes, connection, table, definition, index, NULL);
 	return indexes;
 }
 
@@ -283,8 +313,10 @@ htable_indexes_find(const HtableMapping *table, Oid userid, List **relids)
 		return NIL;
 	connection = htable_session_acquire(table->serverid, userid);
 	htable_session_own(connection);
-	indexes = table->own_indexes != NIL ? find_own_indexes(connection, table) :
-		find_usable_indexes(connection, table, relids);
+	if (table->own_indexes != NIL)
+		indexes = find_own_indexes(connection, table);
+	else
+		indexes = find_usable_indexes(connection, table, relids);
 	htable_session_release_owned(connection);
 	return indexes;
 }
@@ -306,8 +338,12 @@ htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
 		/* REINDEX does not wait for readers, and a transaction that has locked the table has not noticed it yet. */
 		AcceptInvalidationMessages();
 		own = htable_index_definition_named(htable_mapping_make(table->relid)->own_indexes, name);
-		index = own != NULL && !own->is_invalid ? htable_make_own_index(table, own, &obstacle) : NULL;
-		return index != NULL && (int) index->fingerprint == lthird_int(identity) ? index : NULL;
+		if (own == NULL || own->is_invalid)
+			return NULL;
+		index = htable_make_own_index(table, own, &obstacle);
+		if (index == NULL || (int) index->fingerprint != lthird_int(identity))
+			return NULL;
+		return index;
 	}
 	if (!OidIsValid((Oid) linitial_int(identity)))
 		return htable_make_phoenix_index(table, name, (uint64) (uint32) lsecond_int(identity) << 32 |
@@ -316,7 +352,9 @@ htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
 	 * A cached plan holds no lock on the index's foreign table, which may have changed unnoticed, so look it up again.
 	 */
 	index = resolve_index_name(table, name, NULL).application_index;
-	return index != NULL && equal(index->layout, layout) ? index : NULL;
+	if (index == NULL || !equal(index->layout, layout))
+		return NULL;
+	return index;
 }
 
 /* May the HBase user read all of the index table? HBase's ACLs would otherwise omit index rows silently. */
@@ -325,21 +363,26 @@ may_read_whole_index(HtableConnection *connection, const HtableMapping *table, c
 {
 	const HtableMapping *entries = index->entries;
 	IndexAccessCacheEntry *access = get_index_access_entry(connection, index);
-	bool		is_waived = index->definition != NULL ? htable_ignores_reported_permissions(table) :
-		table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW;
+	bool		is_waived;
 
+	if (index->definition != NULL)
+		is_waived = htable_ignores_reported_permissions(table);
+	else
+		is_waived = table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW;
 	if (is_waived || htable_session_options(connection)->storage != NULL ||
-		htable_session_now(connection) < access->permitted_until ||
-		!htable_cluster_has_acl_table(connection, table->table_name) || !htable_cluster_may_hide_cells(connection, 0))
+		htable_session_now(connection) < access->permitted_until)
+		return true;
+	/* A cluster without access control hides nothing. */
+	if (!htable_cluster_has_acl_table(connection, table->table_name) || !htable_cluster_may_hide_cells(connection, 0))
 		return true;
 	for (int i = 0; i < Max(entries->nfamilies, 1); i++)
 	{
-		rc_column	column = {
-			.family = entries->nfamilies > 0 ? entries->families[i] : (rc_bytes) {NULL, 0},.any_qualifier = true
-		};
+		rc_column	column = {.any_qualifier = true};
 		bool		allowed;
 		rc_error	ignored;
 
+		if (entries->nfamilies > 0)
+			column.family = entries->families[i];
 		if (!htable_may_read_columns(connection, entries->table_name, &column, 1, &allowed, &ignored) || !allowed)
 			return false;
 	}
@@ -353,12 +396,12 @@ index_is_active_in_phoenix(HtableConnection *connection, const HtableMapping *ta
 {
 	const HtablePhoenixDefinition *definition = htable_phoenix_check_declaration(connection, table, false);
 
-	foreach_ptr(const HtablePhoenixIndex, now, definition != NULL ? definition->indexes : NIL)
+	foreach_ptr(const HtablePhoenixIndex, current, phoenix_indexes_of(definition))
 	{
 		/* The user has opted in to the index if the plan knows it by a name in the option "indexes". */
-		if (now->fingerprint == index->fingerprint)
-			return now->read_obstacle == NULL ||
-				(now->is_opt_in && htable_option_key_place(table->options->indexes, index->name) >= 0);
+		if (current->fingerprint == index->fingerprint)
+			return current->read_obstacle == NULL ||
+				(current->is_opt_in && htable_option_key_place(table->options->indexes, index->name) >= 0);
 	}
 	return false;
 }
@@ -382,14 +425,14 @@ is_dropped_phoenix_index(HtableConnection *connection, const HtableMapping *tabl
 const char *
 htable_why_index_is_unreadable(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
-	bool		is_left = OidIsValid(index->relid) && is_dropped_phoenix_index(connection, table, index);
+	bool		is_dropped = OidIsValid(index->relid) && is_dropped_phoenix_index(connection, table, index);
 
 	if (!OidIsValid(index->relid) && index->definition == NULL && !index_is_active_in_phoenix(connection, table, index))
 		return "Apache Phoenix has dropped or disabled the index.";
-	if (!is_left && may_read_whole_index(connection, table, index))
+	if (!is_dropped && may_read_whole_index(connection, table, index))
 		return NULL;
 	htable_index_avoid_in_plans(connection, table, index);
-	return is_left ? "Phoenix's catalog lacks the index." : "HBase does not show the user all of the index.";
+	return is_dropped ? "Phoenix's catalog lacks the index." : "HBase does not show the user all of the index.";
 }
 
 void

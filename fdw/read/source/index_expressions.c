@@ -136,8 +136,9 @@ resolve_input(ParseState *state, ParamRef *reference)
 {
 	const InputColumns *inputs = state->p_ref_hook_state;
 
-	return reference->number >= 1 && reference->number <= list_length(inputs->names) ?
-		make_input(inputs, reference->number) : NULL;
+	if (reference->number < 1 || reference->number > list_length(inputs->names))
+		return NULL;
+	return make_input(inputs, reference->number);
 }
 
 static Node *
@@ -236,14 +237,17 @@ depends_on_database(Node *node, void *unused)
 		T_ScalarArrayOpExpr, T_RowCompareExpr, T_NullTest, T_BooleanTest, T_CaseExpr, T_CaseTestExpr, T_CoalesceExpr,
 		T_MinMaxExpr, T_RelabelType, T_CollateExpr, T_CoerceViaIO, T_ArrayCoerceExpr, T_ArrayExpr, T_SubscriptingRef
 	};
-	bool		is_allowed = node == NULL;
+	bool		is_allowed = false;
 
+	if (node == NULL)
+		return false;
 	for (int i = 0; i < lengthof(allowed) && !is_allowed; i++)
 		is_allowed = nodeTag(node) == allowed[i];
-	return !is_allowed ||
-		(node != NULL && (check_functions_in_node(node, is_not_internal_function, NULL) ||
-						  (IsA(node, Const) && htable_contains_type(exprType(node), htable_is_session_type)) ||
-						  expression_tree_walker(node, depends_on_database, NULL)));
+	if (!is_allowed || check_functions_in_node(node, is_not_internal_function, NULL))
+		return true;
+	if (IsA(node, Const) && htable_contains_type(exprType(node), htable_is_session_type))
+		return true;
+	return expression_tree_walker(node, depends_on_database, NULL);
 }
 
 void
@@ -329,11 +333,14 @@ analyze(InputColumns *inputs, const char *sql, bool is_folded)
 	if (is_folded && (depends_on_database(node, NULL) || contain_mutable_functions(node)))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s has more than built-in immutable functions and plain constants", sql)));
-	/* The bodies of SQL functions were written for the session's syntax. */
-	if (!is_folded)
+	if (is_folded)
+		node = (Node *) expression_planner((Expr *) node);
+	else
+	{
+		/* The bodies of SQL functions were written for the session's syntax. */
 		AtEOXact_GUC(false, level);
-	node = is_folded ? (Node *) expression_planner((Expr *) node) :
-		htable_replace_columns_by_inputs(fold_under_locks(node), inputs->relid, &inputs->names);
+		node = htable_replace_columns_by_inputs(fold_under_locks(node), inputs->relid, &inputs->names);
+	}
 	AtEOXact_GUC(false, path_level);
 	SetUserIdAndSecContext(caller, security);
 	return node;
@@ -379,7 +386,6 @@ htable_index_program_make(Oid relid, const HtableIndexDefinition *index)
 {
 	HtableIndexProgram *program = palloc0_object(HtableIndexProgram);
 	ErrorContextCallback context = {error_context_stack, htable_index_error_context, index->name};
-	ListCell   *lc;
 
 	Assert(htable_index_is_computed(index));
 	error_context_stack = &context;
@@ -389,10 +395,12 @@ htable_index_program_make(Oid relid, const HtableIndexDefinition *index)
 		program->context->ecxt_param_list_info->params[i] = (ParamExternData) {
 			.ptype = exprType(make_input(&(InputColumns) {relid, index->inputs}, i + 1))
 		};
-	foreach(lc, lcons(index->condition, list_copy(index->expressions)))
-		program->expressions = lappend(program->expressions,
-									   ExecInitExpr((Expr *) htable_analyze_folded_expression(relid, lfirst(lc),
-																							  index->inputs), NULL));
+	foreach_ptr(const char, sql, lcons(index->condition, list_copy(index->expressions)))
+	{
+		Node	   *expression = htable_analyze_folded_expression(relid, sql, index->inputs);
+
+		program->expressions = lappend(program->expressions, ExecInitExpr((Expr *) expression, NULL));
+	}
 	program->condition = linitial(program->expressions);
 	program->expressions = list_delete_first(program->expressions);
 	error_context_stack = context.previous;
@@ -407,7 +415,9 @@ evaluate(void *arg)
 	bool		is_included = DatumGetBool(ExecEvalExpr(program->condition, program->context, &is_null)) && !is_null;
 
 	program->has_values = is_included;
-	for (int i = 0; i < list_length(program->expressions) && is_included; i++)
+	if (!is_included)
+		return true;
+	for (int i = 0; i < list_length(program->expressions); i++)
 	{
 		program->values[i] = ExecEvalExpr(list_nth(program->expressions, i), program->context, &is_null);
 		program->has_values &= !is_null;

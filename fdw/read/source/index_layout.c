@@ -43,10 +43,11 @@ static void
 make_key_part_variable_width(HtableKeyPart *part, const HtableColumn *of_table)
 {
 	const HtableCodec *codec = of_table->codec;
-	const char *type = codec->encoding == HTABLE_ENCODING_PHOENIX ?
-		rc_phoenix_info_of(codec->phoenix_type)->name : NULL;
+	const char *type = NULL;
 	Oid			base = getBaseType(of_table->typid);
 
+	if (codec->encoding == HTABLE_ENCODING_PHOENIX)
+		type = rc_phoenix_info_of(codec->phoenix_type)->name;
 	part->narrow = palloc(sizeof(HtableColumn));
 	*part->narrow = *of_table;
 	/* A CHAR value that is stored in a cell may contain control characters, unlike one in a row key. */
@@ -114,9 +115,11 @@ find_indexed_column(const HtableMapping *table, const HtablePhoenixDefinition *d
 	{
 		const HtableColumn *column = table->columns[i];
 
-		if (column == NULL || column->codec == NULL || column->missing.data != NULL ||
-			(phoenix_column->family != NULL && column->element == 0 &&
-			 !rc_bytes_equal(column->qualifier, phoenix_column->qualifier)))
+		if (column == NULL || column->codec == NULL || column->missing.data != NULL)
+			continue;
+		/* An unpacked cell with another qualifier cannot match. */
+		if (phoenix_column->family != NULL && column->element == 0 &&
+			!rc_bytes_equal(column->qualifier, phoenix_column->qualifier))
 			continue;
 		if (htable_matching_phoenix_column(definition, table, column) == phoenix_column &&
 			(column->codec->phoenix_type == type ||
@@ -145,9 +148,12 @@ htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefin
 		 * Unusable key parts include VARBINARY, whose trailing zero bytes an index key loses, and descending BOOLEAN,
 		 * which has two encodings.
 		 */
-		if (info->type == RC_PHOENIX_VARBINARY || (is_sized && part->own->size < 1) ||
-			(info->type == RC_PHOENIX_BOOLEAN && (part->own->descending || part->of_table->descending)) ||
-			(part->of_table->family == NULL && column == NULL))
+		if (info->type == RC_PHOENIX_VARBINARY || (is_sized && part->own->size < 1))
+			return NIL;
+		if (info->type == RC_PHOENIX_BOOLEAN && (part->own->descending || part->of_table->descending))
+			return NIL;
+		/* Without a column for each part of the table's row key, an entry does not lead to its row. */
+		if (part->of_table->family == NULL && column == NULL)
 			return NIL;
 		nkeys += part->of_table->family == NULL;
 		layout = lappend(layout, list_make5_int(column != NULL ? column->attnum : 0, info->type,
@@ -173,8 +179,12 @@ build_phoenix_index_key_part(const HtableMapping *table, HtableMapping *entries,
 		type = width > 0 ? RC_PHOENIX_BINARY : RC_PHOENIX_VARCHAR;
 	if (of_table != NULL && !is_widened)
 		typid = getBaseType(of_table->typid);
+	else if (type == RC_PHOENIX_BINARY)
+		typid = BYTEAOID;
+	else if (type == RC_PHOENIX_DECIMAL)
+		typid = NUMERICOID;
 	else
-		typid = type == RC_PHOENIX_BINARY ? BYTEAOID : type == RC_PHOENIX_DECIMAL ? NUMERICOID : TEXTOID;
+		typid = TEXTOID;
 	part->column = palloc(sizeof(HtableColumn));
 	*part->column = (HtableColumn) {
 		.attnum = attnum,.name = of_table != NULL ? of_table->name : "",.kind = HTABLE_COLUMN_KEY,.typid = typid,
@@ -223,9 +233,24 @@ base_type_for_comparison(const HtableColumn *column)
 static bool
 codecs_write_same_bytes(const HtableCodec *a, const HtableCodec *b)
 {
-	return a->encoding == b->encoding && a->phoenix_type == b->phoenix_type && a->width == b->width &&
-		a->is_unsigned == b->is_unsigned && a->is_offset == b->is_offset && htable_codecs_have_same_format(a, b) &&
-		(a->descending == b->descending || a->encoding == HTABLE_ENCODING_PHOENIX);
+	bool		has_same_encoding = a->encoding == b->encoding && a->phoenix_type == b->phoenix_type;
+	bool		has_same_layout = a->width == b->width && a->is_unsigned == b->is_unsigned &&
+		a->is_offset == b->is_offset;
+	bool		has_compatible_order = a->descending == b->descending || a->encoding == HTABLE_ENCODING_PHOENIX;
+
+	return has_same_encoding && has_same_layout && htable_codecs_have_same_format(a, b) && has_compatible_order;
+}
+
+/* Can a key part of `own_type` stand for a cell column of `table_type`, as a variable-width form of its values? */
+static bool
+key_part_widens_cell(const HtableKeyPart *part, Oid own_type, const HtableColumn *cell, Oid table_type)
+{
+	const HtableCodec *codec = part->column->codec;
+
+	if (own_type == NUMERICOID && htable_type_is_integer(table_type) && !codec->equality_only)
+		return true;
+	return (own_type == NUMERICOID || own_type == TEXTOID) && part->end == HTABLE_PART_PHOENIX &&
+		fits_variable_width_type(cell, codec->phoenix_type);
 }
 
 /*
@@ -248,16 +273,16 @@ match_key_part_to_column(const HtableMapping *table, HtableKeyPart *part)
 	column->attnum = attnum;
 	table_type = base_type_for_comparison(of_table);
 	if (own_type == table_type)
-		return of_table->kind == HTABLE_COLUMN_CELL || of_table->codec->canonical ||
-			codecs_write_same_bytes(column->codec, of_table->codec) ? NULL :
-			psprintf("Column \"%s\" has another encoding than in the table, where one value may be several row keys.",
-					 column->name);
+	{
+		if (of_table->kind == HTABLE_COLUMN_CELL || of_table->codec->canonical ||
+			codecs_write_same_bytes(column->codec, of_table->codec))
+			return NULL;
+		return psprintf("Column \"%s\" has another encoding than in the table, "
+						"where one value may be several row keys.", column->name);
+	}
 	if (of_table->kind == HTABLE_COLUMN_CELL && htable_type_is_integer(own_type) && htable_type_is_integer(table_type))
 		return NULL;
-	if (of_table->kind == HTABLE_COLUMN_CELL &&
-		((own_type == NUMERICOID && htable_type_is_integer(table_type) && !column->codec->equality_only) ||
-		 ((own_type == NUMERICOID || own_type == TEXTOID) && part->end == HTABLE_PART_PHOENIX &&
-		  fits_variable_width_type(of_table, column->codec->phoenix_type))))
+	if (of_table->kind == HTABLE_COLUMN_CELL && key_part_widens_cell(part, own_type, of_table, table_type))
 	{
 		make_key_part_variable_width(part, of_table);
 		return NULL;

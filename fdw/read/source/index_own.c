@@ -39,14 +39,14 @@ htable_index_table_name(const char *table_name, const HtableIndexDefinition *def
 List *
 htable_indexed_columns(const HtableMapping *table, const HtableIndexDefinition *definition)
 {
+	List	   *names = list_concat(list_concat_copy(definition->leading, definition->columns), definition->inputs);
 	List	   *columns = NIL;
-	ListCell   *lc;
 
-	foreach(lc, list_concat(list_concat_copy(definition->leading, definition->columns), definition->inputs))
+	foreach_ptr(const char, name, names)
 	{
 		int			i = 0;
 
-		while (i < table->natts && (table->columns[i] == NULL || strcmp(table->columns[i]->name, lfirst(lc)) != 0))
+		while (i < table->natts && (table->columns[i] == NULL || strcmp(table->columns[i]->name, name) != 0))
 			i++;
 		if (i == table->natts)
 			return NIL;
@@ -75,7 +75,6 @@ htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definit
 {
 	StringInfo	text = makeStringInfo();
 	pg_crc32c	crc;
-	ListCell   *lc;
 
 	appendStringInfo(text, "%s %u %d %d", table->table_name, random, definition->is_unique,
 					 table->options->salt_buckets);
@@ -87,8 +86,15 @@ htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definit
 
 		if (type == NUMERICOID && typmod >= 0)
 			typmod = htable_numeric_scale(typmod);
-		appendStringInfo(text, " %u %d %s %d", type == VARCHAROID ? TEXTOID : type < FirstGenbkiObjectId ? type : 0,
-						 type == VARCHAROID ? -1 : typmod, htable_encoding_name(column->codec->encoding), column->part);
+		if (type == VARCHAROID)
+		{
+			type = TEXTOID;
+			typmod = -1;
+		}
+		else if (type >= FirstGenbkiObjectId)
+			type = InvalidOid;
+		appendStringInfo(text, " %u %d %s %d", type, typmod, htable_encoding_name(column->codec->encoding),
+						 column->part);
 		append_with_length(text, column->family);
 		append_with_length(text, column->qualifier);
 		append_with_length(text, column->codec->null_form);
@@ -100,8 +106,8 @@ htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definit
 	}
 	if (htable_index_is_computed(definition))
 		appendStringInfo(text, " %d %s", list_length(definition->columns), definition->condition);
-	foreach(lc, definition->expressions)
-		append_with_length(text, htable_text_bytes(lfirst(lc)));
+	foreach_ptr(const char, sql, definition->expressions)
+		append_with_length(text, htable_text_bytes(sql));
 	if (definition->is_collated)
 		htable_describe_collation(text, DEFAULT_COLLATION_OID);
 	INIT_CRC32C(crc);
@@ -154,15 +160,15 @@ why_column_cannot_be_indexed(const HtableMapping *table, const HtableColumn *col
 		return psprintf("Column \"%s\" has the option \"on_bad_value\".", column->name);
 	if (is_plain)
 		return htable_why_type_cannot_be_indexed(column->name, column->typid, column->typmod, column->collation);
-	return htable_type_can_be_index_input(column->typid) ? NULL :
-		psprintf("The type of column \"%s\" depends on other objects.", column->name);
+	if (!htable_type_can_be_index_input(column->typid))
+		return psprintf("The type of column \"%s\" depends on other objects.", column->name);
+	return NULL;
 }
 
 const char *
 htable_why_table_cannot_have_index(const HtableMapping *table, const HtableIndexDefinition *definition)
 {
 	List	   *columns = htable_indexed_columns(table, definition);
-	const char *obstacle = columns == NIL ? "A column of the index is not stored in HBase." : NULL;
 
 	if (!table->options->exclusive)
 		return "The option \"exclusive\" is off.";
@@ -170,10 +176,16 @@ htable_why_table_cannot_have_index(const HtableMapping *table, const HtableIndex
 		return "The foreign table does not show all current rows with their keys, in shape \"row\".";
 	if (table->ttl != NULL || table->row_ttl > 0)
 		return "Cells with a TTL would expire without their entries.";
-	for (int i = 0; i < list_length(columns) && obstacle == NULL; i++)
-		obstacle = why_column_cannot_be_indexed(table, list_nth(columns, i),
-												is_plain_column(definition, list_nth(columns, i)));
-	return obstacle;
+	if (columns == NIL)
+		return "A column of the index is not stored in HBase.";
+	foreach_ptr(const HtableColumn, column, columns)
+	{
+		const char *obstacle = why_column_cannot_be_indexed(table, column, is_plain_column(definition, column));
+
+		if (obstacle != NULL)
+			return obstacle;
+	}
+	return NULL;
 }
 
 /* ---- the layout ---- */
@@ -200,7 +212,10 @@ add_indexed_part(HtableMapping *entries, const HtableMapping *table, const Htabl
 	column->codec = htable_codec_make(of_table->codec->is_wide ? &wide_part_options : &part_options, column->typid,
 									  column->typmod, of_table->name);
 	htable_keypart_init(part, entries, &part_options, false);
-	part->nullable = of_table->kind == HTABLE_COLUMN_KEY ? table->keys[of_table->part].nullable : !of_table->not_null;
+	if (of_table->kind == HTABLE_COLUMN_KEY)
+		part->nullable = table->keys[of_table->part].nullable;
+	else
+		part->nullable = !of_table->not_null;
 }
 
 static HtableKeyPart
@@ -219,7 +234,9 @@ make_unmapped_part(const HtableMapping *entries, char *name, Oid type, int32 typ
 static void
 add_row_key_parts(HtableMapping *entries, const HtableMapping *table)
 {
-	for (int i = 0; i < table->nkeys && table->options->salt_buckets == 0 && table->key_prefix.len == 0; i++)
+	if (table->options->salt_buckets != 0 || table->key_prefix.len > 0)
+		return;
+	for (int i = 0; i < table->nkeys; i++)
 	{
 		const HtableColumn *column = table->keys[i].column;
 
@@ -235,18 +252,22 @@ htable_make_own_index(const HtableMapping *table, const HtableIndexDefinition *d
 {
 	HtableIndex *index = palloc0_object(HtableIndex);
 	HtableMapping *entries = index->entries = palloc0_object(HtableMapping);
-	ListCell   *lc;
 
 	index->name = entries->relname = definition->name;
 	index->definition = definition;
 	index->fingerprint = strtou64(definition->id, NULL, 16);
 	*obstacle = htable_why_table_cannot_have_index(table, definition);
-	if (*obstacle == NULL && strcmp(definition->id, htable_index_id(table, definition, index->fingerprint >> 32)) != 0)
-		*obstacle = definition->is_collated ?
-			"The index was built for another HBase table, or for other cells, types, encodings or collations." :
-			"The index was built for another HBase table, or for other cells, types or encodings.";
 	if (*obstacle != NULL)
 		return NULL;
+	if (strcmp(definition->id, htable_index_id(table, definition, index->fingerprint >> 32)) != 0)
+	{
+		if (definition->is_collated)
+			*obstacle = "The index was built for another HBase table, "
+				"or for other cells, types, encodings or collations.";
+		else
+			*obstacle = "The index was built for another HBase table, or for other cells, types or encodings.";
+		return NULL;
+	}
 	index->columns = htable_indexed_columns(table, definition);
 	entries->table_name = htable_index_table_name(table->table_name, definition);
 	entries->options = memcpy(palloc_object(HtableTableOptions), table->options, sizeof(HtableTableOptions));
@@ -255,10 +276,10 @@ htable_make_own_index(const HtableMapping *table, const HtableIndexDefinition *d
 	entries->natts = table->natts;
 	entries->columns = palloc0_array(HtableColumn *, table->natts);
 	entries->keys = palloc_array(HtableKeyPart, table->natts);
-	foreach(lc, index->columns)
+	foreach_ptr(const HtableColumn, column, index->columns)
 	{
-		if (is_plain_column(definition, lfirst(lc)))
-			add_indexed_part(entries, table, lfirst(lc));
+		if (is_plain_column(definition, column))
+			add_indexed_part(entries, table, column);
 	}
 	index->nplain = entries->nkeys;
 	if (htable_index_is_computed(definition))
@@ -331,8 +352,12 @@ append_part(const HtableKeyPart *part, NullableDatum given, StringInfo out, Htab
 	if (given.isnull)
 		return;
 	if (codec->key_order == HTABLE_KEY_ORDERED_FLOAT)
-		value = codec->width == sizeof(float4) ? Float4GetDatum(DatumGetFloat4(value) + 0.0F) :
-			Float8GetDatum(DatumGetFloat8(value) + 0.0);
+	{
+		if (codec->width == sizeof(float4))
+			value = Float4GetDatum(DatumGetFloat4(value) + 0.0F);
+		else
+			value = Float8GetDatum(DatumGetFloat8(value) + 0.0);
+	}
 	begin = out->len;
 	codec->encode_bound(codec, value, out);
 	htable_keypart_end(part, out, begin, &kept);
@@ -354,8 +379,11 @@ append_computed_part(const HtableIndex *index, const HtableMapping *table, const
 	}
 	if (!htable_index_program_run(program, bad))
 		return false;
-	for (int i = 0; i < list_length(program->expressions) && program->has_values; i++)
-		append_part(&computed->results[i], (NullableDatum) {program->values[i]}, results, entry);
+	if (program->has_values)
+	{
+		for (int i = 0; i < list_length(program->expressions); i++)
+			append_part(&computed->results[i], (NullableDatum) {program->values[i]}, results, entry);
+	}
 	append_part(&computed->whole, (NullableDatum) {
 		htable_bytes_datum(htable_bytes_view(results->data, results->len)), !program->has_values
 	}, out, entry);
@@ -372,9 +400,14 @@ htable_own_entry_make(const HtableIndex *index, const HtableMapping *table, rc_b
 	for (int i = 0; i < list_length(index->columns); i++)
 	{
 		const HtableColumn *column = list_nth(index->columns, i);
-		rc_bytes	bytes = column->kind == HTABLE_COLUMN_KEY ? htable_key_parts(table, row_key)[column->part] :
-			cells[i].data != NULL ? cells[i] : column->missing;
+		rc_bytes	bytes;
 
+		if (column->kind == HTABLE_COLUMN_KEY)
+			bytes = htable_key_parts(table, row_key)[column->part];
+		else if (cells[i].data != NULL)
+			bytes = cells[i];
+		else
+			bytes = column->missing;
 		values[i] = (NullableDatum) {.isnull = bytes.data == NULL || htable_codec_is_null(column->codec, bytes)};
 		if (!values[i].isnull &&
 			!column->codec->decode(column->codec, (const char *) bytes.data, bytes.len, &values[i].value, bad))
@@ -416,9 +449,10 @@ htable_own_entry_parse(const HtableIndex *index, rc_bytes key, HtableIndexEntry 
 	*entry = (HtableIndexEntry) {.key = key,.row_key = key};
 	for (int i = 0; i < index->nplain + (index->computed != NULL); i++)
 	{
+		const HtableKeyPart *part = i < index->nplain ? &index->entries->keys[i] : &index->computed->whole;
+
 		entry->has_null |= entry->row_key.len > 0 && entry->row_key.data[0] == HTABLE_FLAG_NULL[0];
-		if (!htable_keypart_take(i < index->nplain ? &index->entries->keys[i] : &index->computed->whole,
-								 &entry->row_key, &ignored, &bad))
+		if (!htable_keypart_take(part, &entry->row_key, &ignored, &bad))
 			return false;
 	}
 	entry->value = (rc_bytes) {key.data, key.len - entry->row_key.len};
@@ -445,9 +479,10 @@ htable_own_index_elements(const HtableIndex *index, const HtableMapping *table, 
 	Datum		whole;
 
 	shown.relid = table->relid;
-	shown.nkeys = index->computed != NULL ? list_length(elements) : index->nplain;
+	shown.nkeys = index->nplain;
 	if (index->computed == NULL)
 		return shown;
+	shown.nkeys = list_length(elements);
 	for (int i = 0; i < index->nplain; i++)
 		plain[i] = take_whole_part(&shown.keys[i], value);
 	(void) htable_keypart_take(&index->computed->whole, value, &results, NULL);
@@ -458,11 +493,20 @@ htable_own_index_elements(const HtableIndex *index, const HtableMapping *table, 
 	for (int i = 0, nresults = 0; i < shown.nkeys; i++)
 	{
 		const char *sql = list_nth(elements, i);
-		int			at = htable_element_is_expression(sql) ? -1 :
-			position_of_column(index, list_nth(index->definition->columns, i - nresults));
+		int			at = -1;
 
-		shown.keys[i] = at < 0 ? compile_computed_part(index, table)->results[nresults++] : index->entries->keys[at];
-		*value = htable_bytes_join(*value, at < 0 ? take_whole_part(&shown.keys[i], &results) : plain[at]);
+		if (!htable_element_is_expression(sql))
+			at = position_of_column(index, list_nth(index->definition->columns, i - nresults));
+		if (at < 0)
+		{
+			shown.keys[i] = compile_computed_part(index, table)->results[nresults++];
+			*value = htable_bytes_join(*value, take_whole_part(&shown.keys[i], &results));
+		}
+		else
+		{
+			shown.keys[i] = index->entries->keys[at];
+			*value = htable_bytes_join(*value, plain[at]);
+		}
 	}
 	return shown;
 }
@@ -476,10 +520,11 @@ void
 htable_uncommitted_entry_add(const HtableIndex *index, CommandId command, const HtableIndexEntry *entry)
 {
 	HtableChangeOrigin origin = htable_change_origin(NULL, InvalidOid);
+	rc_bytes	key = entry->key;
 
-	htable_pending_add(HTABLE_UNSENT_SERVER, index->entries->table_name, &origin, command,
-					   entry->key.len > 0 ? entry->key : htable_bytes_join(any_value, entry->row_key),
-					   &(rc_netrow) {0}, 0);
+	if (key.len == 0)
+		key = htable_bytes_join(any_value, entry->row_key);
+	htable_pending_add(HTABLE_UNSENT_SERVER, index->entries->table_name, &origin, command, key, &(rc_netrow) {0}, 0);
 }
 
 bool
@@ -488,8 +533,11 @@ htable_uncommitted_entries_visit(const HtableIndex *index, const HtableRangeSet 
 {
 	HtablePending *pending = htable_pending_find(HTABLE_UNSENT_SERVER, index->entries->table_name);
 
-	ranges = ranges != NULL ? ranges : htable_ranges_prefix(any_value);
-	for (int i = 0; i < ranges->nranges && pending != NULL; i++)
+	if (pending == NULL)
+		return true;
+	if (ranges == NULL)
+		ranges = htable_ranges_prefix(any_value);
+	for (int i = 0; i < ranges->nranges; i++)
 	{
 		HtableVisibleChange seen = {ranges->ranges[i].lower};
 		bool		inclusive = ranges->ranges[i].lower_inclusive;
@@ -514,7 +562,9 @@ htable_uncommitted_entries_visit(const HtableIndex *index, const HtableRangeSet 
 bool
 htable_write_may_change_column(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
 {
-	for (int i = 0; i < table->natts && column->kind == HTABLE_COLUMN_CELL; i++)
+	if (column->kind != HTABLE_COLUMN_CELL)
+		return bms_is_member(column->attnum, written);
+	for (int i = 0; i < table->natts; i++)
 	{
 		const HtableColumn *other = bms_is_member(i + 1, written) ? table->columns[i] : NULL;
 

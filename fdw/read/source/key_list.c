@@ -48,7 +48,9 @@ key_follows(rc_bytes a, rc_bytes b)
 		return false;
 	carry = b.data[a.len - 2] - a.data[a.len - 2];
 	step = b.data[a.len - 1] - a.data[a.len - 1];
-	return carry == 0 ? step <= MAX_STEP_OF_CONSECUTIVE_KEYS : carry == 1 && step < -MAX_STEP_OF_CONSECUTIVE_KEYS;
+	if (carry == 0)
+		return step <= MAX_STEP_OF_CONSECUTIVE_KEYS;
+	return carry == 1 && step < -MAX_STEP_OF_CONSECUTIVE_KEYS;
 }
 
 static bool
@@ -68,16 +70,19 @@ htable_measure_key_list(HtableConnection *connection, const HtableMapping *mappi
 	double		row_bytes = 0;
 
 	read->key_distances = NULL;
-	if (read->nranges < RC_MIN_KEYS_TO_SCAN || !read->filter_ranges || read->as_listed || mapping == NULL ||
-		!mapping->options->use_remote_estimate || !htable_read_is_key_list(read))
+	if (read->nranges < RC_MIN_KEYS_TO_SCAN || !read->filter_ranges || read->as_listed)
+		return 0;
+	if (mapping == NULL || !mapping->options->use_remote_estimate || !htable_read_is_key_list(read))
 		return 0;
 	read->key_distances = distances = palloc0_array(float, read->nranges);
 	if (keys_are_consecutive(read))
 		return 0;
 	if (read->nranges >= MIN_KEYS_TO_ESTIMATE)
 		row_bytes = htable_key_distances_hook(connection, mapping, read, distances);
+	if (row_bytes != 0)
+		return row_bytes;
 	/* Gets are the smaller risk: they may take a few times as long as a scan, but it may read a hundred times more. */
-	for (size_t i = 0; i < read->nranges && row_bytes == 0; i++)
+	for (size_t i = 0; i < read->nranges; i++)
 		distances[i] = INFINITY;
-	return row_bytes;
+	return 0;
 }

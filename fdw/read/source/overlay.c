@@ -189,12 +189,15 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 	read->any_order = read->any_order && htable_count_changed_rows(overlay->pending) < MAX_CHANGED_ROWS_PER_BATCH;
 	overlay->ranges = read->ranges;
 	overlay->nranges = (int) read->nranges;
-	overlay->used = read->nranges < HTABLE_MIN_KEYS_TO_OMIT_FAMILIES && htable_read_is_key_list(read) ? NULL :
-		&source->desc->used;
+	if (read->nranges < HTABLE_MIN_KEYS_TO_OMIT_FAMILIES && htable_read_is_key_list(read))
+		overlay->used = NULL;
+	else
+		overlay->used = &source->desc->used;
 	overlay->keys = NULL;
 	overlay->nkeys = overlay->next_key = 0;
-	overlay->salt_len =
-		read->salt_buckets > 0 || (read->as_listed && source->desc->mapping->options->salt_buckets > 0) ? 1 : 0;
+	overlay->salt_len = 0;
+	if (merges_buckets || (read->as_listed && source->desc->mapping->options->salt_buckets > 0))
+		overlay->salt_len = 1;
 	overlay->any_order = read->any_order;
 	overlay->reversed = read->reversed;
 	overlay->batch = NULL;
@@ -237,8 +240,10 @@ reserve_change_list_space(ChangedRowList *gathered, int more)
 	if (gathered->n + more > gathered->max)
 	{
 		gathered->max = Max(gathered->n + more, 2 * gathered->max);
-		gathered->seen = gathered->seen == NULL ? palloc(sizeof(HtableVisibleChange) * gathered->max) :
-			repalloc_huge(gathered->seen, sizeof(HtableVisibleChange) * gathered->max);
+		if (gathered->seen == NULL)
+			gathered->seen = palloc(sizeof(HtableVisibleChange) * gathered->max);
+		else
+			gathered->seen = repalloc_huge(gathered->seen, sizeof(HtableVisibleChange) * gathered->max);
 	}
 	return &gathered->seen[gathered->n];
 }
@@ -325,19 +330,24 @@ static void
 gather_next_changed_rows(UncommittedOverlay *overlay, ChangedRowList *gathered)
 {
 	for (; overlay->next_key < overlay->nkeys && gathered->n < overlay->batch_limit; overlay->next_key++)
-		gather_change_of_key(overlay, overlay->keys[overlay->reversed ? overlay->nkeys - 1 - overlay->next_key :
-													overlay->next_key], gathered);
-	while (overlay->keys == NULL && gathered->n < overlay->batch_limit && overlay->range >= 0 &&
-		   overlay->range < overlay->nranges)
+	{
+		int			at = overlay->reversed ? overlay->nkeys - 1 - overlay->next_key : overlay->next_key;
+
+		gather_change_of_key(overlay, overlay->keys[at], gathered);
+	}
+	if (overlay->keys != NULL)
+		return;
+	while (gathered->n < overlay->batch_limit && overlay->range >= 0 && overlay->range < overlay->nranges)
 	{
 		const rc_range *range = &overlay->ranges[overlay->range];
 		bool		more = false;
 
 		if (range_is_single_key(range))
 			gather_change_of_key(overlay, range->start, gathered);
+		else if (overlay->reversed)
+			more = gather_changes_descending(overlay, range, gathered);
 		else
-			more = overlay->reversed ? gather_changes_descending(overlay, range, gathered) :
-				gather_changes_ascending(overlay, range, gathered);
+			more = gather_changes_ascending(overlay, range, gathered);
 		if (!more)
 			set_current_key_range(overlay, overlay->range + (overlay->reversed ? -1 : 1));
 	}
@@ -378,10 +388,13 @@ read_changed_rows_batch(UncommittedOverlay *overlay)
 	}
 	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, overlay->used, NIL, keys, nets,
 												   overlay->nbatch, &overlay->read, &desc->counters.stats);
-	for (int i = 0; overlay->shows_snapshot && i < overlay->nbatch; i++)
+	if (overlay->shows_snapshot)
 	{
-		if (!rc_netrow_has_writes(nets[i]))
-			htable_replace_row_by_image(desc, &overlay->batch[i]);
+		for (int i = 0; i < overlay->nbatch; i++)
+		{
+			if (!rc_netrow_has_writes(nets[i]))
+				htable_replace_row_by_image(desc, &overlay->batch[i]);
+		}
 	}
 	overlay->next = 0;
 	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_CHANGED_ROWS_PER_BATCH);
@@ -404,12 +417,23 @@ peek_next_changed_row(UncommittedOverlay *overlay)
 	}
 }
 
+/* Does the changed row precede the next stored row, if there is one, in the order of the scan? */
+static inline bool
+changed_row_comes_first(UncommittedOverlay *overlay, const rc_row *changed)
+{
+	int			cmp;
+
+	if (overlay->stored == NULL)
+		return true;
+	cmp = compare_keys_ignoring_salt(&overlay->stored->key, &changed->key, overlay);
+	return overlay->reversed ? cmp < 0 : cmp > 0;
+}
+
 static bool
 overlay_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
 	UncommittedOverlay *overlay = (UncommittedOverlay *) source;
-	const rc_row *changed;
-	int			cmp;
+	const rc_row *changed = NULL;
 
 	if (overlay->is_bypassed)
 		return htable_source_next(source->input, row);
@@ -422,17 +446,19 @@ overlay_stage_next_row(HtableSource *source, HtableSourceRow *row)
 		if (row->awaited != NULL)
 			return false;
 	}
-	changed = overlay->stored != NULL && overlay->any_order ? NULL : peek_next_changed_row(overlay);
-	cmp = changed == NULL ? -1 :
-		overlay->stored == NULL ? 1 : compare_keys_ignoring_salt(&overlay->stored->key, &changed->key, overlay);
-	if (overlay->reversed && overlay->stored != NULL && changed != NULL)
-		cmp = -cmp;
-	row->recheck = cmp > 0;
-	row->cells = row->recheck ? changed : overlay->stored;
+	if (overlay->stored == NULL || !overlay->any_order)
+		changed = peek_next_changed_row(overlay);
+	row->recheck = changed != NULL && changed_row_comes_first(overlay, changed);
 	if (row->recheck)
+	{
+		row->cells = changed;
 		overlay->next++;
+	}
 	else
+	{
+		row->cells = overlay->stored;
 		overlay->stored = NULL;
+	}
 	return row->cells != NULL;
 }
 

@@ -37,8 +37,9 @@ with_column(HtableColumnList list, rc_bytes family, rc_bytes qualifier)
 static HtableColumnList
 with_marker(HtableColumnList list, const HtableMapping *mapping)
 {
-	return list.n > 0 && mapping->has_marker && mapping->options->local_definition != NULL ?
-		with_column(list, mapping->marker_family, mapping->marker_qualifier) : (HtableColumnList) {0};
+	if (list.n > 0 && mapping->has_marker && mapping->options->local_definition != NULL)
+		return with_column(list, mapping->marker_family, mapping->marker_qualifier);
+	return (HtableColumnList) {0};
 }
 
 /* Does the row settle all these columns?  One must have a value, which shows that the row has existed. */
@@ -49,8 +50,11 @@ has_columns(const rc_row *row, HtableColumnList list)
 
 	for (const rc_column *column = list.columns; column < list.columns + list.n; column++)
 	{
-		const rc_cell *cell = column->any_qualifier ? NULL : rc_net_find_stored(row, column->family, column->qualifier);
+		const rc_cell *cell;
 
+		if (column->any_qualifier)
+			return false;
+		cell = rc_net_find_stored(row, column->family, column->qualifier);
 		if (cell == NULL)
 			return false;
 		has_value |= cell->type == RC_CELL_PUT;
@@ -82,9 +86,10 @@ htable_needs_of_request(const HtableScanDesc *desc, const HtableRequest *request
 		request->test,.selected = selected,
 		.selects_all_rows = request->read.time_from == 0 && with_marker(selected, desc->mapping).n == selected.n
 	};
-	foreach_ptr(HtableColumn, column, request->test != NULL ? htable_filterplan_columns(request->test, NIL) : NIL)
-		needs->tested = with_column(needs->tested, column->family,
-									column->qualifier);
+	if (request->test == NULL)
+		return needs;
+	foreach_ptr(HtableColumn, column, htable_filterplan_columns(request->test, NIL))
+		needs->tested = with_column(needs->tested, column->family, column->qualifier);
 	return needs;
 }
 
@@ -193,9 +198,11 @@ bool
 htable_filter_has_decided(const HtableImageSet *set, const HtableImageNeeds *needs, const HtableImage *first,
 						  bool is_returned)
 {
-	return needs->tested.n > 0 && columns_are_unchanged(set, first, needs->tested) &&
-		(is_returned || needs->selects_all_rows ||
-		 (needs->selected.n > 0 && columns_are_unchanged(set, first, needs->selected)));
+	if (needs->tested.n == 0 || !columns_are_unchanged(set, first, needs->tested))
+		return false;
+	if (is_returned || needs->selects_all_rows)
+		return true;
+	return needs->selected.n > 0 && columns_are_unchanged(set, first, needs->selected);
 }
 
 /* ---- batches ---- */
@@ -252,18 +259,18 @@ htable_fetch_rest_of_images(HtableScanDesc *desc, const HtableImageSet *set, con
 	List	   *untested = NIL;
 	List	   *passed = NIL;
 
-	foreach_ptr(HtablePartialRow, item, rows)
+	foreach_ptr(HtablePartialRow, partial, rows)
 	{
-		if (!htable_image_has_tested_cells(needs, &item->row))
-			untested = lappend(untested, item);
+		if (!htable_image_has_tested_cells(needs, &partial->row))
+			untested = lappend(untested, partial);
 	}
 	fetch_columns(desc, (FetchedRows) {set, needs->tested, untested});
-	foreach_ptr(HtablePartialRow, item, rows)
+	foreach_ptr(HtablePartialRow, partial, rows)
 	{
-		const rc_row *row = &item->row;
+		const rc_row *row = &partial->row;
 
 		if (row->ncells > 0 && !has_columns(row, needs->selected) && passes_test(needs, row))
-			passed = lappend(passed, item);
+			passed = lappend(passed, partial);
 	}
 	fetch_columns(desc, (FetchedRows) {set, needs->selected, passed});
 }

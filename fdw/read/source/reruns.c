@@ -69,14 +69,21 @@ static double
 scale_executions_by_outer_loop(double runs, PlanState *loop, double fraction, const List *params,
 							   const Bitmapset *fixed)
 {
-	ListCell   *lc;
-
-	foreach(lc, params)
+	/* A subplan lists its parameters by number, and a nested loop as nodes. */
+	for (int i = 0; i < list_length(params); i++)
 	{
-		if (bms_is_member(IsA(params, IntList) ? lfirst_int(lc) : lfirst_node(NestLoopParam, lc)->paramno, fixed))
+		int			paramno;
+
+		if (IsA(params, IntList))
+			paramno = list_nth_int(params, i);
+		else
+			paramno = list_nth_node(NestLoopParam, params, i)->paramno;
+		if (bms_is_member(paramno, fixed))
 			return 1;
 	}
-	return estimate_lacks_statistics(loop, NULL) ? runs : runs * Max(loop->plan->plan_rows * fraction, 1);
+	if (estimate_lacks_statistics(loop, NULL))
+		return runs;
+	return runs * Max(loop->plan->plan_rows * fraction, 1);
 }
 
 double
@@ -99,8 +106,10 @@ htable_estimate_scan_executions(const ForeignScanState *node, const Bitmapset *f
 												  ((const NestLoop *) parent->plan)->nestParams, fixed);
 		if (sub == NULL)
 			fraction = fraction_of_child_rows_fetched(parent->plan, fraction);
+		else if (sub->subLinkType == EXISTS_SUBLINK || sub->subLinkType == CTE_SUBLINK)
+			fraction = 0;
 		else
-			fraction = sub->subLinkType == EXISTS_SUBLINK || sub->subLinkType == CTE_SUBLINK ? 0 : 1;
+			fraction = 1;
 	}
 	return runs;
 }

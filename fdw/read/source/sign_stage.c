@@ -49,8 +49,13 @@ cells_of_current_sign(SignStage *stage, const rc_row *whole)
 		   (whole->cells[n].qualifier.len == 0 || !IS_HIGHBIT_SET(whole->cells[n].qualifier.data[0])))
 		n++;
 	stage->row = *whole;
-	stage->row.cells += stage->is_negative ? n : 0;
-	stage->row.ncells = stage->is_negative ? whole->ncells - n : n;
+	if (stage->is_negative)
+	{
+		stage->row.cells += n;
+		stage->row.ncells -= n;
+	}
+	else
+		stage->row.ncells = n;
 	return &stage->row;
 }
 

@@ -29,7 +29,9 @@ htable_stage_create(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSour
 HtableSource *
 htable_stages_create_like(const HtableSource *top)
 {
-	return top != NULL ? htable_stage_create(top->ops, top->desc, htable_stages_create_like(top->input)) : NULL;
+	if (top == NULL)
+		return NULL;
+	return htable_stage_create(top->ops, top->desc, htable_stages_create_like(top->input));
 }
 
 bool

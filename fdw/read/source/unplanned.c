@@ -43,10 +43,10 @@ htable_init_read_from_decoder(HtableConnection *connection, const HtableDecoder 
 	read->cache_blocks = mapping->options->cache_blocks;
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
 		htable_columnset_fill_cells(read, mapping, decoder->attnos, NULL, true, host);
+	else if (mapping->options->shape == HTABLE_SHAPE_ROW)
+		htable_columnset_fill(read, mapping, HTABLE_MARKER_FAMILIES, decoder->attnos, 0, NULL, host);
 	else
-		htable_columnset_fill(read, mapping, mapping->options->shape == HTABLE_SHAPE_ROW
-							  ? HTABLE_MARKER_FAMILIES : HTABLE_MARKER_DECLARED,
-							  decoder->attnos, 0, NULL, host);
+		htable_columnset_fill(read, mapping, HTABLE_MARKER_DECLARED, decoder->attnos, 0, NULL, host);
 }
 
 void
