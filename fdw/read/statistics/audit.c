@@ -28,9 +28,11 @@ htable_most_rows_have_marker(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 
-	return mapping->has_marker && options->shape == HTABLE_SHAPE_ROW &&
-		(mapping->row_ttl > 0 || options->local_definition != NULL || options->trust_row_marker == HTABLE_TRUST_ON ||
-		 (options->encoding == HTABLE_ENCODING_PHOENIX && htable_row_marker_is_phoenix_cell(mapping)));
+	if (!mapping->has_marker || options->shape != HTABLE_SHAPE_ROW)
+		return false;
+	if (mapping->row_ttl > 0 || options->local_definition != NULL || options->trust_row_marker == HTABLE_TRUST_ON)
+		return true;
+	return options->encoding == HTABLE_ENCODING_PHOENIX && htable_row_marker_is_phoenix_cell(mapping);
 }
 
 /* Phoenix's tables with the marker _0 have named columns, so that other programs can write them.  Those omit it. */
@@ -39,9 +41,22 @@ htable_every_row_has_marker(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 
-	return htable_most_rows_have_marker(mapping) &&
-		(options->trust_row_marker != HTABLE_TRUST_AUTO ? options->trust_row_marker == HTABLE_TRUST_ON :
-		 options->local_definition != NULL || !rc_bytes_equal(mapping->marker_qualifier, htable_text_bytes("_0")));
+	if (!htable_most_rows_have_marker(mapping))
+		return false;
+	if (options->trust_row_marker != HTABLE_TRUST_AUTO)
+		return options->trust_row_marker == HTABLE_TRUST_ON;
+	return options->local_definition != NULL || !rc_bytes_equal(mapping->marker_qualifier, htable_text_bytes("_0"));
+}
+
+static char *
+hint_for_missing_marker(const HtableMapping *mapping)
+{
+	const char *about_indexes = "";
+
+	if (htable_row_marker_is_phoenix_cell(mapping))
+		about_indexes = " Then drop and create the table's Phoenix indexes, which lack them.";
+	return psprintf("Set \"trust_row_marker\" to off, or write the cell \"%s\" into these rows.%s",
+					mapping->options->row_marker, about_indexes);
 }
 
 HtableAssumption *
@@ -157,11 +172,7 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 	if (htable_every_row_has_marker(mapping) &&
 		(mapping->row_ttl > 0 || htable_mapping_reads_family(mapping, mapping->marker_family)))
 		htable_audit_add_assumption(audit, HTABLE_ASSUME_MARKER, "the option \"row_marker\"",
-									psprintf("Set \"trust_row_marker\" to off, "
-											 "or write the cell \"%s\" into these rows.%s",
-											 mapping->options->row_marker,
-											 !htable_row_marker_is_phoenix_cell(mapping) ? "" :
-											 " Then drop and create the table's Phoenix indexes, which lack them."));
+									hint_for_missing_marker(mapping));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped)
@@ -320,16 +331,24 @@ htable_audit_row(HtableAudit *audit, const rc_row *row, TupleTableSlot *slot, co
 static void
 report_violation(const HtableAudit *audit, const HtableAssumption *assumption, int elevel)
 {
+	int			sqlstate = ERRCODE_WARNING;
+	const char *consequence = "Queries can miss such rows.";
+	const char *how_to_find = "htable_check_table() shows the key of one.";
+
+	if (assumption->kind == HTABLE_ASSUME_SPELLING)
+		consequence = "INSERT and ON CONFLICT do not find such rows, and add a second row with an equal key.";
+	if (elevel >= ERROR)
+	{
+		if (assumption->kind == HTABLE_ASSUME_NOT_NULL || assumption->kind == HTABLE_ASSUME_MARKER)
+			sqlstate = ERRCODE_NOT_NULL_VIOLATION;
+		else
+			sqlstate = ERRCODE_CHECK_VIOLATION;
+		how_to_find = "ALTER FOREIGN TABLE skips this verification; htable_check_table() then shows the key of one.";
+	}
 	ereport(elevel,
-			(errcode(elevel < ERROR ? ERRCODE_WARNING :
-					 assumption->kind == HTABLE_ASSUME_NOT_NULL || assumption->kind == HTABLE_ASSUME_MARKER ?
-					 ERRCODE_NOT_NULL_VIOLATION : ERRCODE_CHECK_VIOLATION),
+			(errcode(sqlstate),
 			 errmsg("rows of foreign table \"%s\" contradict %s", audit->mapping->relname, assumption->subject),
-			 errdetail("%s %s", assumption->kind == HTABLE_ASSUME_SPELLING ?
-					   "INSERT and ON CONFLICT do not find such rows, and add a second row with an equal key." :
-					   "Queries can miss such rows.",
-					   elevel < ERROR ? "htable_check_table() shows the key of one." :
-					   "ALTER FOREIGN TABLE skips this verification; htable_check_table() then shows the key of one."),
+			 errdetail("%s %s", consequence, how_to_find),
 			 errhint("%s", assumption->hint),
 			 errtable(audit->rel)));
 }

@@ -42,6 +42,16 @@ find_phoenix_marker(HtableConnection *connection, const HtableMapping *table)
 	return htable_mapping_reads_family(table, marker->family) ? marker : NULL;
 }
 
+static const char *
+hint_for_missing_entries(const HtableIndex *index)
+{
+	if (index->definition != NULL)
+		return HTABLE_REINDEX_HINT;
+	if (OidIsValid(index->relid))
+		return APPLICATION_INDEX_HINT;
+	return PHOENIX_INDEX_HINT;
+}
+
 void
 htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid userid, bool all)
 {
@@ -63,17 +73,14 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 		if (!tests_all_rows && marker == NULL)
 			continue;
 		assumption = htable_audit_add_assumption(audit, HTABLE_ASSUME_INDEX, psprintf("index \"%s\"", index->name),
-												 index->definition != NULL ? HTABLE_REINDEX_HINT :
-												 OidIsValid(index->relid) ? APPLICATION_INDEX_HINT :
-												 PHOENIX_INDEX_HINT);
+												 hint_for_missing_entries(index));
 		assumption->index = index;
 		assumption->marker = marker;
 		assumption->is_abandoned = tests_all_rows && htable_why_index_is_unreadable(connection, table, index) != NULL;
 		for (int i = 0; i < index->entries->nkeys; i++)
 			assumption->attnos = bms_add_member(assumption->attnos, index->entries->keys[i].column->attnum);
 		foreach_ptr(HtableColumn, column, index->columns)
-			assumption->attnos = bms_add_member(assumption->attnos,
-												column->attnum);
+			assumption->attnos = bms_add_member(assumption->attnos, column->attnum);
 	}
 }
 
@@ -115,8 +122,9 @@ range_of_computed_entry(const HtableIndex *index, const HtableMapping *table, rc
 
 		values[i] = (NullableDatum) {slot->tts_values[at], slot->tts_isnull[at]};
 	}
-	return htable_own_entry_of_values(index, table, key, values, &entry, &(HtableBadValue) {0}) ?
-		htable_ranges_prefix(entry.key) : htable_ranges_union(NIL);
+	if (!htable_own_entry_of_values(index, table, key, values, &entry, &(HtableBadValue) {0}))
+		return htable_ranges_union(NIL);
+	return htable_ranges_prefix(entry.key);
 }
 
 void
@@ -135,10 +143,11 @@ htable_audit_queue_index_check(HtableAudit *audit, HtableAssumption *assumption,
 		return;
 	caller = MemoryContextSwitchTo(audit->batch_context);
 	expected = palloc(sizeof(ExpectedIndexEntry));
-	*expected = (ExpectedIndexEntry) {
-		htable_bytes_copy(key), is_computed ? range_of_computed_entry(assumption->index, table, key, slot) :
-		htable_index_ranges_of_row(assumption->index, table, parts, slot)
-	};
+	*expected = (ExpectedIndexEntry) {htable_bytes_copy(key)};
+	if (is_computed)
+		expected->ranges = range_of_computed_entry(assumption->index, table, key, slot);
+	else
+		expected->ranges = htable_index_ranges_of_row(assumption->index, table, parts, slot);
 	assumption->unconfirmed = lappend(assumption->unconfirmed, expected);
 	MemoryContextSwitchTo(caller);
 	if (++audit->batch_size >= ROWS_PER_INDEX_LOOKUP)

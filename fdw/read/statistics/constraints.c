@@ -59,7 +59,9 @@ htable_partition_constraint(Relation rel)
 {
 	List	   *bound = RelationGetPartitionQual(rel);
 
-	return bound != NIL ? htable_constraint_make(rel, make_ands_explicit(bound), "the partition constraint") : NULL;
+	if (bound == NIL)
+		return NULL;
+	return htable_constraint_make(rel, make_ands_explicit(bound), "the partition constraint");
 }
 
 List *
@@ -74,7 +76,9 @@ htable_constraints_list(Relation rel)
 		if ((constraint = htable_not_null_constraint(rel, attnum)) != NULL)
 			constraints = lappend(constraints, constraint);
 	}
-	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
+	if (desc->constr == NULL)
+		return constraints;
+	for (int i = 0; i < desc->constr->num_check; i++)
 	{
 		const ConstrCheck *check = &desc->constr->check[i];
 

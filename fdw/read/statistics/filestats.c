@@ -118,6 +118,7 @@ sample_each_key_interval(FileRowSampler *sampler, const HtableRangeEstimate *ind
 	double		counted = 0;
 	double		density = 0;	/* SQL rows per cell, summed over the parts that were read. */
 	int			seen = 0;
+	double		rows_per_cell;
 
 	htable_init_read_from_decoder(sampler->connection, sampler->decoder, &read);
 	for (int i = 0, next; i < parts; i = next)
@@ -148,8 +149,10 @@ sample_each_key_interval(FileRowSampler *sampler, const HtableRangeEstimate *ind
 			seen += next - i;
 		}
 	}
-	return whole ? counted :
-		Max(counted, index->weight.cells * (seen > 0 ? density / seen : 1.0 / DEFAULT_CELLS_PER_ROW));
+	if (whole)
+		return counted;
+	rows_per_cell = seen > 0 ? density / seen : 1.0 / DEFAULT_CELLS_PER_ROW;
+	return Max(counted, index->weight.cells * rows_per_cell);
 }
 
 double
@@ -159,9 +162,11 @@ htable_files_sample(HtableUnplanned *table, double budget, int (*take) (void *ar
 	HtableRangeEstimate index = estimate_size_from_file_indexes(table->connection, table->mapping,
 																MAX_REGIONS_FOR_ANALYZE, parts);
 	FileRowSampler sampler = {table->connection, table->decoder, take, arg, &table->stats};
+	double		cells = budget;
 
-	return sample_each_key_interval(&sampler, &index, index.weight.bytes <= budget ? budget :
-									budget / index.weight.bytes * index.weight.cells / parts, false);
+	if (index.weight.bytes > budget)
+		cells = budget / index.weight.bytes * index.weight.cells / parts;
+	return sample_each_key_interval(&sampler, &index, cells, false);
 }
 
 /* ---- plans ---- */

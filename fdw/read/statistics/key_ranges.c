@@ -119,10 +119,22 @@ static bool
 lacks_only_format(const HtableColumn *column)
 {
 	Oid			type = getBaseType(column->typid);
+	bool		has_time = type == TIMESTAMPOID || type == TIMESTAMPTZOID || type == TIMEOID;
 
-	return column->codec->encoding == HTABLE_ENCODING_TEXT && column->codec->format == NULL &&
-		(type == UUIDOID || type == DATEOID ||
-		 ((type == TIMESTAMPOID || type == TIMESTAMPTZOID || type == TIMEOID) && column->codec->typmod == 0));
+	if (column->codec->encoding != HTABLE_ENCODING_TEXT || column->codec->format != NULL)
+		return false;
+	return type == UUIDOID || type == DATEOID || (has_time && column->codec->typmod == 0);
+}
+
+/* For use in ereport, if the first key part gives no ranges. */
+static int
+errhint_make_key_comparable(const HtableMapping *mapping)
+{
+	if (mapping->nkeys > 0 && lacks_only_format(mapping->keys[0].column))
+		return errhint("If all keys are spelled as PostgreSQL writes them, give the key column the option "
+					   "format 'canonical'.");
+	return errhint("Divide a foreign table that declares the whole row key as one column of type "
+				   "bytea in encoding \"binary\".");
 }
 
 /*
@@ -148,11 +160,7 @@ find_comparable_key_parts(Relation relation, const HtableMapping *mapping)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot divide foreign table \"%s\" into key ranges", mapping->relname),
 				 errdetail_internal("%s", mapping->nkeys > 0 ? key_parts.obstacle : "It has no key column."),
-				 mapping->nkeys > 0 && lacks_only_format(mapping->keys[0].column) ?
-				 errhint("If all keys are spelled as PostgreSQL writes them, give the key column the option "
-						 "format 'canonical'.") :
-				 errhint("Divide a foreign table that declares the whole row key as one column of type "
-						 "bytea in encoding \"binary\".")));
+				 errhint_make_key_comparable(mapping)));
 	return key_parts;
 }
 
@@ -173,7 +181,12 @@ quote_as_ascii_literal(const char *string)
 
 		if (code == '\'' || code == '\\')
 			appendStringInfoChar(out, (char) code);
-		appendStringInfo(out, code >= ' ' && code <= '~' ? "%c" : code <= PG_UINT16_MAX ? "\\u%04X" : "\\U%08X", code);
+		if (code >= ' ' && code <= '~')
+			appendStringInfoChar(out, (char) code);
+		else if (code <= PG_UINT16_MAX)
+			appendStringInfo(out, "\\u%04X", code);
+		else
+			appendStringInfo(out, "\\U%08X", code);
 	}
 	return psprintf("%s'%s'", strchr(out->data, '\\') != NULL ? "E" : "", out->data);
 }
@@ -210,14 +223,23 @@ boundary_condition_sql(const ComparableKeyParts *key_parts, RangeBoundary cut, i
 	{
 		Assert(rest != NULL);
 		condition = psprintf("%s IS NULL AND %s", part->operand, rest);
-		return below ? condition : psprintf("(%s IS NOT NULL OR %s)", part->operand, condition);
+		if (below)
+			return condition;
+		return psprintf("(%s IS NOT NULL OR %s)", part->operand, condition);
 	}
-	condition = make_comparison_sql(part, below ? "<" : rest != NULL ? ">" : ">=", value);
+	if (below)
+		condition = make_comparison_sql(part, "<", value);
+	else if (rest != NULL)
+		condition = make_comparison_sql(part, ">", value);
+	else
+		condition = make_comparison_sql(part, ">=", value);
 	if (takes_nulls)
 		condition = psprintf("%s IS NULL OR %s", part->operand, condition);
 	if (rest != NULL)
 		condition = psprintf("%s OR %s AND %s", condition, make_comparison_sql(part, "=", value), rest);
-	return takes_nulls || rest != NULL ? psprintf("(%s)", condition) : condition;
+	if (takes_nulls || rest != NULL)
+		condition = psprintf("(%s)", condition);
+	return condition;
 }
 
 static void
@@ -230,8 +252,12 @@ emit_range_predicate(const ComparableKeyParts *key_parts, RangeBoundary from, Ra
 
 	if (lower != NULL && upper != NULL)
 		predicate = CStringGetTextDatum(psprintf("%s AND %s", lower, upper));
+	else if (lower != NULL)
+		predicate = CStringGetTextDatum(lower);
+	else if (upper != NULL)
+		predicate = CStringGetTextDatum(upper);
 	else
-		predicate = CStringGetTextDatum(lower != NULL ? lower : upper != NULL ? upper : "true");
+		predicate = CStringGetTextDatum("true");
 	tuplestore_putvalues(result->setResult, result->setDesc, &predicate, &isnull);
 }
 
@@ -254,9 +280,12 @@ compare_rows_by_key_parts(const void *a, const void *b, void *arg)
 		bool		y_is_null;
 		Datum		x = heap_getattr(*(const HeapTuple *) a, part->attnum, key_parts->desc, &x_is_null);
 		Datum		y = heap_getattr(*(const HeapTuple *) b, part->attnum, key_parts->desc, &y_is_null);
-		int			order = x_is_null || y_is_null ? (int) y_is_null - (int) x_is_null :
-			DatumGetInt32(FunctionCall2Coll(&part->type->cmp_proc_finfo, C_COLLATION_OID, x, y));
+		int			order;
 
+		if (x_is_null || y_is_null)
+			order = (int) y_is_null - (int) x_is_null;
+		else
+			order = DatumGetInt32(FunctionCall2Coll(&part->type->cmp_proc_finfo, C_COLLATION_OID, x, y));
 		if (order != 0)
 			return order < 0 ? -(i + 1) : i + 1;
 	}

@@ -103,6 +103,7 @@ list_regions_with_sizes(const KeySample *sample)
 		HtableRegionSizes batch;
 		rc_error	err;
 		bool		is_last;
+		int			ntaken;
 
 		htable_session_set_deadline(sample->table->connection);
 		if (htable_probe_regions(sample->table->connection, &request, &batch, &err) != RC_OK || batch.listed == 0)
@@ -112,7 +113,8 @@ list_regions_with_sizes(const KeySample *sample)
 		 */
 		is_last = batch.listed == batch.n ||
 			htable_bytes_compare(batch.regions[batch.listed - 1].start, request.start) <= 0;
-		for (int i = 0; i < (is_last ? batch.n : batch.listed - 1); i++)
+		ntaken = is_last ? batch.n : batch.listed - 1;
+		for (int i = 0; i < ntaken; i++)
 			regions = lappend(regions, &batch.regions[i]);
 		if (is_last)
 			return regions;
@@ -137,17 +139,16 @@ sample_adjacent_region_groups(KeySample *sample, List *regions, double min_bytes
 {
 	rc_range   *ranges = palloc_array(rc_range, list_length(regions));
 	HtableRegion run = {0};
-	ListCell   *lc;
 
 	sample->region_group_bytes = palloc_array(double, list_length(regions));
 	sample->table->read.nranges = 0;
-	foreach(lc, regions)
+	foreach_ptr(const HtableRegion, region, regions)
 	{
-		const HtableRegion *region = lfirst(lc);
+		bool		is_last = foreach_current_index(region) == list_length(regions) - 1;
 
 		run.end = region->end;
 		run.bytes += region->bytes;
-		if (run.bytes < min_bytes && lnext(regions, lc) != NULL)
+		if (run.bytes < min_bytes && !is_last)
 			continue;
 		if (htable_probe_range(sample->table->mapping, &run, &ranges[sample->table->read.nranges]))
 			sample->region_group_bytes[sample->table->read.nranges++] = run.bytes;
@@ -205,8 +206,12 @@ sample_keys_from_region_servers(KeySample *sample, double nintervals)
 	bool		one_cell_suffices = table->mapping->options->shape == HTABLE_SHAPE_ROW && table->mapping->row_ttl == 0;
 
 	if (table->read.filter.len == 0)
-		table->read.filter = one_cell_suffices ? htable_fetch_key_filter(table->connection) :
-			htable_fetch_no_values_filter(table->connection);
+	{
+		if (one_cell_suffices)
+			table->read.filter = htable_fetch_key_filter(table->connection);
+		else
+			table->read.filter = htable_fetch_no_values_filter(table->connection);
+	}
 	if (sample_keys_by_region_sizes(sample, nintervals))
 		return;
 	table->read.whole = table->read.any_order = true;

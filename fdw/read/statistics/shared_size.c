@@ -96,7 +96,11 @@ cache_key_for_hbase_user(HtableConnection *connection, const char *common)
 	initStringInfo(&key);
 	appendStringInfoString(&key, common);
 	for (int i = 0; i < lengthof(parts); i++)
-		appendStringInfo(&key, "|%zu:%s", parts[i] != NULL ? strlen(parts[i]) : 0, parts[i] != NULL ? parts[i] : "");
+	{
+		const char *part = parts[i] != NULL ? parts[i] : "";
+
+		appendStringInfo(&key, "|%zu:%s", strlen(part), part);
+	}
 	return cache_key_or_null_if_too_long(key.data);
 }
 
@@ -264,18 +268,21 @@ htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size
 						   int timeout_ms, int64 until)
 {
 	SerializedTableSize *answer;
-	Size		len;
+	Size		len = 0;
 	SizeSharingScope scope;
 
 	if (shared->common_key == NULL && !shared->claims_user_key)
 		return size;
 	answer = palloc(HTABLE_SHARED_SIZE_BYTES);
 	answer->until = until;
-	len = is_worth_sharing && size != NULL ? serialize_table_size(answer, size) : 0;
+	if (is_worth_sharing && size != NULL)
+		len = serialize_table_size(answer, size);
 	if (len > 0 && shared->common_key != NULL && cluster_has_no_access_control(shared->connection, timeout_ms))
 		scope = SIZE_IN_THIS_ENTRY;
+	else if (is_worth_sharing || size == NULL)
+		scope = SIZE_SHARED_PER_USER;
 	else
-		scope = is_worth_sharing || size == NULL ? SIZE_SHARED_PER_USER : SIZE_NOT_SHARED;
+		scope = SIZE_NOT_SHARED;
 	if ((scope == SIZE_SHARED_PER_USER || shared->claims_user_key) && shared->user_key != NULL)
 		publish_table_size(shared->user_key, answer, len > 0 ? SIZE_IN_THIS_ENTRY : SIZE_NOT_SHARED, len);
 	if (shared->common_key != NULL)
@@ -302,8 +309,9 @@ shared_size_is_outdated(const void *answer, double changed_rows)
 {
 	const SerializedTableSize *known = answer;
 
-	return known->scope == SIZE_IN_THIS_ENTRY ? changed_rows > known->keys * MIN_CHANGED_SHARE_TO_INVALIDATE :
-		isinf(changed_rows);
+	if (known->scope == SIZE_IN_THIS_ENTRY)
+		return changed_rows > known->keys * MIN_CHANGED_SHARE_TO_INVALIDATE;
+	return isinf(changed_rows);
 }
 
 void

@@ -104,13 +104,11 @@ find_or_add_size_entry(HtableConnection *connection, HBaseTableSizeCache *table,
 {
 	ForeignTableSizeEntry *entry;
 	MemoryContext caller;
-	ListCell   *lc;
 
-	foreach(lc, table->sizes)
+	foreach_ptr(ForeignTableSizeEntry, cached, table->sizes)
 	{
-		entry = lfirst(lc);
-		if (entry->relid == relid && entry->shape == shape)
-			return entry;
+		if (cached->relid == relid && cached->shape == shape)
+			return cached;
 	}
 	caller = MemoryContextSwitchTo(htable_session_context(connection));
 	entry = palloc0(sizeof(ForeignTableSizeEntry));
@@ -262,6 +260,8 @@ get_shared_size_or_ask_hbase(HtableSharedSizeLookup *shared, HBaseTableSizeCache
 	HtableTableSize *size = htable_shared_size_lookup(shared, mapping, entry->relid,
 													  (int) Min(left / 2, WAIT_FOR_SHARED_SIZE_MS), until);
 	int64		now;
+	bool		is_large_table;
+	bool		is_worth_sharing;
 
 	if (size != NULL)
 		return size;
@@ -269,11 +269,10 @@ get_shared_size_or_ask_hbase(HtableSharedSizeLookup *shared, HBaseTableSizeCache
 									(int) (deadline - htable_session_now(connection)));
 	now = htable_session_now(connection);
 	*until = now + (size != NULL ? SIZE_CACHE_TTL_MS : FAILED_ESTIMATE_CACHE_TTL_MS);
-	return htable_shared_size_publish(shared, size,
-									  entry->reltuples > 0 || (size != NULL && size->was_costly) ||
-									  table->regions.n > SHARE_SIZE_ESTIMATE_ABOVE_REGIONS ||
-									  table->regions.servers > 1,
-								   (int) Min(deadline - now, REGION_SERVER_TIMEOUT_MS), *until);
+	is_large_table = table->regions.n > SHARE_SIZE_ESTIMATE_ABOVE_REGIONS || table->regions.servers > 1;
+	is_worth_sharing = entry->reltuples > 0 || (size != NULL && size->was_costly) || is_large_table;
+	return htable_shared_size_publish(shared, size, is_worth_sharing,
+									  (int) Min(deadline - now, REGION_SERVER_TIMEOUT_MS), *until);
 }
 
 static void
@@ -369,8 +368,9 @@ get_table_size(HtableConnection *connection, const HtableMapping *mapping, float
 		entry->may_precede_load = key_list != NULL;
 		entry->new_keys = 0;
 	}
-	return alone || entry->size == NULL ? entry->size
-		: htable_tablesize_below(entry->size, mapping->key_prefix);
+	if (alone || entry->size == NULL)
+		return entry->size;
+	return htable_tablesize_below(entry->size, mapping->key_prefix);
 }
 
 HtableTableSize *

@@ -37,10 +37,12 @@ next_batch_of_changed_keys(const HtableMapping *mapping, HtablePending *pending,
 	rc_bytes	prefix = mapping->key_prefix;
 	rc_bytes	from = {(const uint8_t *) last->data, last->len};
 	bool		first = last->len == 0;
-	int			found = htable_pending_read_in_key_order(pending, first && prefix.len > 0 ? prefix : from, first,
-														 HTABLE_NEWEST, CHANGED_ROWS_PER_BATCH, seen);
+	int			found;
 	int			n = 0;
 
+	if (first && prefix.len > 0)
+		from = prefix;
+	found = htable_pending_read_in_key_order(pending, from, first, HTABLE_NEWEST, CHANGED_ROWS_PER_BATCH, seen);
 	CHECK_FOR_INTERRUPTS();
 	for (; n < found &&
 		 (prefix.len == 0 || (seen[n].key.len >= prefix.len && memcmp(seen[n].key.data, prefix.data, prefix.len) == 0));
@@ -123,6 +125,7 @@ htable_changed_bytes(const HtableMapping *mapping)
 	const HtablePending *pending = htable_changed_find(mapping);
 	double		rows = pending != NULL ? htable_pending_row_delta(pending, mapping->relid, -1) : 0;
 
-	return rows > 0 ?
-		rows * (get_relation_data_width(mapping->relid, NULL) + mapping->natts * HTABLE_CELL_OVERHEAD_BYTES) : 0;
+	if (rows <= 0)
+		return 0;
+	return rows * (get_relation_data_width(mapping->relid, NULL) + mapping->natts * HTABLE_CELL_OVERHEAD_BYTES);
 }
