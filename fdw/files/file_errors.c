@@ -69,7 +69,10 @@ htable_file_count_tolerated_error(HtableFileReadState *read, const HtableBadValu
 		read->has_failed[read->column->index] = true;
 	if (read->error != NULL)
 		return;
-	read->error = read->column != NULL ? psprintf("column \"%s\": %s", read->column->name, bad->message) : bad->message;
+	if (read->column != NULL)
+		read->error = psprintf("column \"%s\": %s", read->column->name, bad->message);
+	else
+		read->error = bad->message;
 	if (read->tolerated++ == 0)
 		read->first_fault = MemoryContextStrdup(read->scan_context, psprintf("The first is in %s: %s",
 																			 describe_record_location(read),
@@ -82,10 +85,14 @@ htable_file_report_bad_record(HtableFileReadState *read, int sqlerrcode, const c
 	HtableBadValue bad;
 
 	if (read->table->options->on_bad_value == HTABLE_ON_BAD_ERROR)
-		htable_file_value_error(NULL, sqlerrcode,
-						  psprintf("%s%sWith the option on_bad_value 'null', "
-								   "the columns \":record\" and \":error\" show bad records.",
-								   hint != NULL ? hint : "", hint != NULL ? " " : ""), message);
+	{
+		const char *advice = "With the option on_bad_value 'null', "
+			"the columns \":record\" and \":error\" show bad records.";
+
+		if (hint != NULL)
+			advice = psprintf("%s %s", hint, advice);
+		htable_file_value_error(NULL, sqlerrcode, advice, message);
+	}
 	htable_file_value_error(&bad, sqlerrcode, NULL, message);
 	htable_file_count_tolerated_error(read, &bad);
 }

@@ -55,7 +55,9 @@ fold_character(pg_wchar c)
 {
 	if (c < 0x80)
 		return pg_ascii_tolower(fold_separator(c));
-	return htable_unicode_locale() != (locale_t) 0 ? towlower_l(c, htable_unicode_locale()) : c;
+	if (htable_unicode_locale() == (locale_t) 0)
+		return c;
+	return towlower_l(c, htable_unicode_locale());
 }
 
 /* Removes the first UTF-8 character from *text and returns it.  For an incomplete character, returns its first byte. */
@@ -63,8 +65,10 @@ static pg_wchar
 consume_utf8_character(rc_bytes *text)
 {
 	Size		len = text->data[0] < 0x80 ? 1 : pg_utf_mblen(text->data);
-	pg_wchar	c = len > 1 && len <= text->len ? utf8_to_unicode(text->data) : text->data[0];
+	pg_wchar	c = text->data[0];
 
+	if (len > 1 && len <= text->len)
+		c = utf8_to_unicode(text->data);
 	len = Min(len, text->len);
 	*text = (rc_bytes) {text->data + len, text->len - len};
 	return c;
@@ -224,9 +228,11 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 
 	CHECK_FOR_INTERRUPTS();
 	index->has_records = true;
+	if (index->n == 0)
+		return;
 	for (int i = 0, n = index->n; i < n; i++)
 		sources[i] = HTABLE_FIELD_ABSENT;
-	for (int field = 0; field < npresent && index->n > 0; field++)
+	for (int field = 0; field < npresent; field++)
 	{
 		int		   *guess = &index->guesses[hash_ends_of_name(present[field]) & index->mask];
 		bool		is_exact = false;
@@ -261,8 +267,10 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 			continue;
 		if (rival == HTABLE_FIELD_ABSENT)
 			index->inexact[ninexact++] = group;
-		wanted[group].inexact = rival < 0 || rc_bytes_equal(present[rival], present[field]) ?
-			field : HTABLE_FIELD_AMBIGUOUS;
+		if (rival < 0 || rc_bytes_equal(present[rival], present[field]))
+			wanted[group].inexact = field;
+		else
+			wanted[group].inexact = HTABLE_FIELD_AMBIGUOUS;
 	}
 	for (int i = 0; i < ninexact; i++)
 		match_folded_names(index, index->inexact[i], sources);

@@ -57,8 +57,9 @@ compression_by_magic_number(rc_bytes head)
 	if (has_magic_number_at(head, 0, "BZh") &&
 		(has_magic_number_at(head, 4, "1AY&SY") || has_magic_number_at(head, 4, "\x17\x72\x45\x38\x50\x90")))
 		return RC_COMPRESSION_BZIP2;
-	return has_magic_number_at(head, 0, "\x78\x9c") && looks_binary(head) ? RC_COMPRESSION_DEFLATE :
-		RC_COMPRESSION_NONE;
+	if (has_magic_number_at(head, 0, "\x78\x9c") && looks_binary(head))
+		return RC_COMPRESSION_DEFLATE;
+	return RC_COMPRESSION_NONE;
 }
 
 /* Tests for a zlib header: compression method 8, and the first two bytes a multiple of 31 (RFC 1950). */

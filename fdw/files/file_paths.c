@@ -14,11 +14,14 @@ bool
 htable_is_work_file(const char *pattern, const char *name, bool is_directory)
 {
 	static const char *const endings[] = {"._COPYING_", ".tmp", "_$folder$"};
+	int			nendings = is_directory ? 1 : lengthof(endings);
 
 	/* Kafka Connect keeps uncommitted records in "+tmp".  As in Spark, a partition's name may begin with "_". */
-	if ((name[0] == '.' || name[0] == '_' || strcmp(name, "+tmp") == 0) && pattern[0] != name[0])
+	bool		is_hidden = name[0] == '.' || name[0] == '_' || strcmp(name, "+tmp") == 0;
+
+	if (is_hidden && pattern[0] != name[0])
 		return !is_directory || name[0] != '_' || strchr(name, '=') == NULL;
-	for (int i = 0; i < (is_directory ? 1 : lengthof(endings)); i++)
+	for (int i = 0; i < nendings; i++)
 	{
 		if (pg_str_endswith(name, endings[i]) && strstr(pattern, endings[i]) == NULL)
 			return true;
@@ -63,10 +66,15 @@ List *
 htable_expand_braces(List *paths, const char *path)
 {
 	check_stack_depth();
-	for (const char *open = path; *open != '\0'; open += open[0] == '\\' && open[1] != '\0' ? 2 : 1)
+	for (const char *open = path; *open != '\0'; open++)
 	{
 		const char *close = open;
 
+		if (open[0] == '\\' && open[1] != '\0')
+		{
+			open++;
+			continue;
+		}
 		if (*open != '{')
 			continue;
 		do

@@ -69,16 +69,15 @@ static List *
 make_pruning_conditions(List *exprs, Index varno)
 {
 	List	   *conditions = NIL;
-	ListCell   *lc;
 
 	check_stack_depth();
-	foreach(lc, exprs)
+	foreach_ptr(Expr, expr, exprs)
 	{
 		PruningCondition *condition = palloc0(sizeof(PruningCondition));
 
-		condition->expr = lfirst(lc);
-		pull_varattnos(lfirst(lc), varno, &condition->columns);
-		collect_exec_param_ids(lfirst(lc), &condition->parameters);
+		condition->expr = expr;
+		pull_varattnos((Node *) expr, varno, &condition->columns);
+		collect_exec_param_ids((Node *) expr, &condition->parameters);
 		if (is_andclause(condition->expr) || is_orclause(condition->expr))
 			condition->arguments = make_pruning_conditions(((BoolExpr *) condition->expr)->args, varno);
 		conditions = lappend(conditions, condition);
@@ -179,7 +178,9 @@ evaluate_on_partition_values(HtablePruner *pruner, PruningCondition *condition, 
 	result = htable_try_evaluate(evaluate_qual, condition,
 								 IsInParallelMode() && !expr_runs_user_defined_code((Node *) condition->expr, NULL),
 								 NULL);
-	return result == NULL ? QUAL_UNKNOWN : boolVal(result) ? QUAL_TRUE : QUAL_FALSE;
+	if (result == NULL)
+		return QUAL_UNKNOWN;
+	return boolVal(result) ? QUAL_TRUE : QUAL_FALSE;
 }
 
 static bool
@@ -270,5 +271,7 @@ htable_list_files_with_pruning(HtablePruner *pruner, HtableFileStorage *storage)
 			htable_field_overrides_partition(table, storage, column->field, files))
 			pruned_wrongly = column->is_in_records = true;
 	}
-	return pruned_wrongly ? htable_list_files_with_pruning(pruner, storage) : files;
+	if (pruned_wrongly)
+		return htable_list_files_with_pruning(pruner, storage);
+	return files;
 }

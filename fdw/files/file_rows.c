@@ -48,7 +48,9 @@ show_progress_in_process_title(HtableFileRows *rows)
 static Datum
 make_int4_or_int8_datum(const HtableFileColumn *column, int64 number)
 {
-	return column->type->base == INT4OID ? DirectFunctionCall1(int84, Int64GetDatum(number)) : Int64GetDatum(number);
+	if (column->type->base == INT4OID)
+		return DirectFunctionCall1(int84, Int64GetDatum(number));
+	return Int64GetDatum(number);
 }
 
 void
@@ -106,13 +108,15 @@ set_record_metadata_columns(HtableFileReadState *read)
 		else if (column->wanted &&
 				 (column->kind == HTABLE_COLUMN_NUMBER || (column->kind == HTABLE_COLUMN_LINE && read->line > 0)))
 		{
-			read->values[column->index] = make_int4_or_int8_datum(column,
-																  column->kind == HTABLE_COLUMN_NUMBER ? read->number :
-																  read->line);
+			int64		number = column->kind == HTABLE_COLUMN_NUMBER ? read->number : read->line;
+
+			read->values[column->index] = make_int4_or_int8_datum(column, number);
 			read->nulls[column->index] = false;
 		}
 	}
-	for (int i = 0; i < table->nspecials && read->error != NULL; i++)
+	if (read->error == NULL)
+		return;
+	for (int i = 0; i < table->nspecials; i++)
 	{
 		if (table->specials[i].kind == HTABLE_COLUMN_ERROR)
 		{
@@ -157,11 +161,27 @@ check_not_null_constraints(HtableFileReadState *read, const HtableFileColumn *co
 
 /* ---- the interface ---- */
 
+/* Returns NULL for the format "list", which reads no records. */
+static const HtableFileReader *
+reader_of_format(HtableFileFormat format)
+{
+	switch (format)
+	{
+		case HTABLE_FORMAT_LIST:
+			return NULL;
+		case HTABLE_FORMAT_AVRO:
+			return &htable_avro_reader;
+		case HTABLE_FORMAT_CSV:
+			return &htable_csv_reader;
+		default:
+			return &htable_json_reader;
+	}
+}
+
 HtableFileRows *
 htable_file_rows_create(const HtableFileTable *table, HtableFileStorage *storage)
 {
 	HtableFileRows *rows = palloc0(sizeof(HtableFileRows));
-	HtableFileFormat format = table->options->format;
 
 	rows->read.table = table;
 	rows->read.storage = storage;
@@ -169,8 +189,7 @@ htable_file_rows_create(const HtableFileTable *table, HtableFileStorage *storage
 	rows->read.index = htable_field_index_create(table->field_names, table->nfields);
 	rows->census = htable_field_census_create(table, rows->read.index);
 	rows->read.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw file", ALLOCSET_DEFAULT_SIZES);
-	rows->reader = format == HTABLE_FORMAT_LIST ? NULL : format == HTABLE_FORMAT_AVRO ? &htable_avro_reader :
-		format == HTABLE_FORMAT_CSV ? &htable_csv_reader : &htable_json_reader;
+	rows->reader = reader_of_format(table->options->format);
 	rows->natts = table->rel != NULL ? RelationGetDescr(table->rel)->natts : table->nfields;
 	rows->read.in_record = palloc(rows->natts * sizeof(bool));
 	rows->metadata_values = palloc(rows->natts * sizeof(Datum));

@@ -58,10 +58,11 @@ request_next_chunk(HtableFileStream *stream)
 	if (file_fits_in_one_chunk(stream) || (left > 0 && left <= stream->chunk_size))
 		htable_file_set_transfer(stream->handle,
 								 rc_file_read_at_most(file, stream->received, left + 1, stream->buffers[0]));
-	else
+	else if (left > 0)
 		htable_file_set_transfer(stream->handle,
-						  left > 0 ? rc_file_read(file, stream->received, stream->chunk_size, stream->buffers[0]) :
-						  rc_file_stat(file));
+								 rc_file_read(file, stream->received, stream->chunk_size, stream->buffers[0]));
+	else
+		htable_file_set_transfer(stream->handle, rc_file_stat(file));
 	if (stream->storage->local_root == NULL)
 		rc_storage_poll(htable_session_client(stream->storage->connection));
 }
@@ -203,8 +204,10 @@ htable_stream_open(HtableFileStorage *storage, const HtableFileEntry *entry)
 	stream->chunk_size = storage->local_root != NULL ? LOCAL_READ_CHUNK_BYTES : REMOTE_READ_CHUNK_BYTES;
 	stream->buffers[0] = palloc(file_fits_in_one_chunk(stream) ? entry->size + 1 : stream->chunk_size + 1);
 	/* A local file is read only while the scan waits for the chunk, never ahead, so one buffer suffices. */
-	stream->buffers[1] = file_fits_in_one_chunk(stream) || storage->local_root != NULL ? stream->buffers[0] :
-		palloc(stream->chunk_size + 1);
+	if (file_fits_in_one_chunk(stream) || storage->local_root != NULL)
+		stream->buffers[1] = stream->buffers[0];
+	else
+		stream->buffers[1] = palloc(stream->chunk_size + 1);
 	stream->handle = htable_file_open(storage, entry->path);
 	htable_session_set_deadline(storage->connection);
 	request_next_chunk(stream);

@@ -40,7 +40,11 @@ htable_text_count_lines(const char *at, const char *end)
 static const char *
 charset_name(int charset)
 {
-	return charset == HTABLE_UTF16LE ? "UTF16LE" : charset == HTABLE_UTF16BE ? "UTF16BE" : pg_encoding_to_char(charset);
+	if (charset == HTABLE_UTF16LE)
+		return "UTF16LE";
+	if (charset == HTABLE_UTF16BE)
+		return "UTF16BE";
+	return pg_encoding_to_char(charset);
 }
 
 /* Raises the invalid-encoding error for the unconverted bytes text->raw, which begin with an invalid character. */
@@ -49,23 +53,28 @@ raise_invalid_encoding_error(TextDecoder *text)
 {
 	const uint8 *bytes = (const uint8 *) text->raw.data;
 	HtableFileReadState *read = text->read;
+	bool		ends_early_in_utf16 = text->charset < 0 && text->stream_ended && text->raw.len < 4;
+	bool		ends_early_in_utf8 = text->charset == PG_UTF8 && text->stream_ended &&
+		text->raw.len < pg_utf_mblen(bytes);
+	const char *hint = NULL;
 
 	read->line = text->text.line + htable_text_count_lines(text->text.at, text->text.end);
-	if (text->charset < 0 && text->stream_ended && text->raw.len < 4 &&
-		(text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
+	if (ends_early_in_utf16 && (text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
 		htable_raise_truncated_file("It ends within a character.");
-	if (text->charset == PG_UTF8 && text->stream_ended && text->raw.len < pg_utf_mblen(bytes) &&
-		(text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
+	if (ends_early_in_utf8 && (text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
 		htable_raise_truncated_file("It ends within a character of UTF-8, or needs the option \"encoding\".");
 	if (bytes[0] == 0 && (text->charset >= 0 || bytes[1] == 0))
-		htable_file_value_error(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
-						  text->charset >= 0 ? "If the file is in UTF-16 without a byte-order mark, "
-						  "set the option \"encoding\" to \"utf16le\" or \"utf16be\"." : NULL,
-						  "text has a zero byte");
-	htable_file_value_error(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
-					  text->charset == PG_UTF8 ?
-					  "If the file is in Latin-1 or Windows-1252, set the option \"encoding\" to \"win1252\"." :
-					  "Set the option \"encoding\" to the file's character set.",
+	{
+		if (text->charset >= 0)
+			hint = "If the file is in UTF-16 without a byte-order mark, "
+				"set the option \"encoding\" to \"utf16le\" or \"utf16be\".";
+		htable_file_value_error(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, hint, "text has a zero byte");
+	}
+	if (text->charset == PG_UTF8)
+		hint = "If the file is in Latin-1 or Windows-1252, set the option \"encoding\" to \"win1252\".";
+	else
+		hint = "Set the option \"encoding\" to the file's character set.";
+	htable_file_value_error(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, hint,
 					  psprintf("invalid byte sequence for encoding \"%s\": \"%s\"", charset_name(text->charset),
 							   htable_show_bytes(text->raw.data, Min(text->raw.len, MAX_CHARACTER_BYTES))));
 }
@@ -93,11 +102,14 @@ convert_utf16_to_utf8(TextDecoder *text)
 		pg_wchar	c = utf16_code_unit_at(text, done);
 		bool		is_pair = is_utf16_surrogate_first(c);
 
-		if (c == 0 || is_utf16_surrogate_second(c) ||
-			(is_pair && (done + 4 > text->raw.len || !is_utf16_surrogate_second(utf16_code_unit_at(text, done + 2)))))
+		if (c == 0 || is_utf16_surrogate_second(c))
 			break;
 		if (is_pair)
+		{
+			if (done + 4 > text->raw.len || !is_utf16_surrogate_second(utf16_code_unit_at(text, done + 2)))
+				break;
 			c = surrogate_pair_to_codepoint(c, utf16_code_unit_at(text, done + 2));
+		}
 		out->len += pg_utf_mblen(unicode_to_utf8(c, (unsigned char *) out->data + out->len));
 		done += is_pair ? 4 : 2;
 	}
@@ -149,6 +161,17 @@ read_unconverted_bytes(TextDecoder *text)
 		appendBinaryStringInfo(&text->raw, (const char *) bytes.data, (int) bytes.len);
 }
 
+/* Converts the valid start of text->raw to UTF-8, and returns the number of raw bytes consumed. */
+static int
+convert_raw_bytes(TextDecoder *text)
+{
+	if (text->charset == PG_UTF8)
+		return copy_valid_utf8(text);
+	if (text->charset < 0)
+		return convert_utf16_to_utf8(text);
+	return convert_charset_to_utf8(text);
+}
+
 bool
 htable_text_read_more(HtableFileTextBuffer *public)
 {
@@ -164,8 +187,7 @@ htable_text_read_more(HtableFileTextBuffer *public)
 		if (text->raw.len < MAX_CHARACTER_BYTES && !text->stream_ended)
 			read_unconverted_bytes(text);
 		if (text->raw.len > 0)
-			done = text->charset == PG_UTF8 ? copy_valid_utf8(text) :
-				text->charset < 0 ? convert_utf16_to_utf8(text) : convert_charset_to_utf8(text);
+			done = convert_raw_bytes(text);
 		drop_leading_bytes(&text->raw, done);
 		public->at = text->utf8.data;
 		public->end = text->utf8.data + text->utf8.len;
@@ -215,7 +237,9 @@ detect_file_charset(TextDecoder *text)
 		return PG_UTF8;
 	if (consume_byte_order_mark(text, "\xFF\xFE", 2))
 		return HTABLE_UTF16LE;
-	return consume_byte_order_mark(text, "\xFE\xFF", 2) ? HTABLE_UTF16BE : text->read->table->options->charset;
+	if (consume_byte_order_mark(text, "\xFE\xFF", 2))
+		return HTABLE_UTF16BE;
+	return text->read->table->options->charset;
 }
 
 HtableFileTextBuffer *
@@ -263,11 +287,23 @@ htable_text_consume(HtableFileTextBuffer *text, Size len)
 	return taken;
 }
 
+/* Returns the length of the line end at `offset`, or 0 at the end of the file.  May move the buffer. */
+static inline Size
+line_end_length(HtableFileTextBuffer *text, Size offset)
+{
+	char		first = htable_text_peek(text, offset);
+
+	if (first == '\0')
+		return 0;
+	if (first == '\r' && htable_text_peek(text, offset + 1) == '\n')
+		return 2;
+	return 1;
+}
+
 rc_bytes
 htable_text_consume_line(HtableFileTextBuffer *text, Size len, bool *ended)
 {
-	char		first = htable_text_peek(text, len);
-	Size		end = first == '\0' ? 0 : first == '\r' && htable_text_peek(text, len + 1) == '\n' ? 2 : 1;
+	Size		end = line_end_length(text, len);
 	rc_bytes	taken = {(const uint8 *) text->at, len};
 
 	Assert(text->at + len + end <= text->end);

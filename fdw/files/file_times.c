@@ -18,12 +18,14 @@
 static bool
 report_number_without_unit(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
-	return htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
-							  type->base == TIMETZOID || type->base == INTERVALOID ?
-							  "Declare the column as numeric, and convert it in the query." :
-							  "Give the column a format such as 'epoch_seconds' or 'epoch_microseconds', or declare "
-							  "it as numeric, and convert it in the query, for example by to_timestamp.",
-							  bad);
+	const char *hint;
+
+	if (type->base == TIMETZOID || type->base == INTERVALOID)
+		hint = "Declare the column as numeric, and convert it in the query.";
+	else
+		hint = "Give the column a format such as 'epoch_seconds' or 'epoch_microseconds', or declare "
+			"it as numeric, and convert it in the query, for example by to_timestamp.";
+	return htable_refuse_text(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit", hint, bad);
 }
 
 /* pandas appends ".0" to the integers of a column with gaps. */
@@ -113,27 +115,39 @@ rewrite_date_year_first(const HtableFileType *type, rc_bytes *text, HtableBadVal
 	Size		second = count_digits_at(*text, first + 1);
 	Size		year_at = htable_third_date_field(*text, 0);
 	const char *data = (const char *) text->data;
-	bool		day_first = type->options->date_order == HTABLE_DATES_DMY;
+	rc_bytes	month;
+	rc_bytes	day;
 
 	if (text->len > MAXDATELEN)
 		return htable_refuse_text(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is too long", NULL, bad);
 	if (is_unsigned_decimal(*text) && !(first == 8 && text->len == 8))
 		return report_number_without_unit(type, *text, bad);
-	for (Size i = 0; i < text->len && year_at == 0; i++)
-	{
-		if (isdigit(text->data[i]))
-			return has_four_digit_year(*text) || report_year_too_short(type, *text, bad);
-	}
 	if (year_at == 0)
+	{
+		for (Size i = 0; i < text->len; i++)
+		{
+			if (isdigit(text->data[i]))
+				return has_four_digit_year(*text) || report_year_too_short(type, *text, bad);
+		}
 		return true;
+	}
 	if (count_digits_at(*text, year_at) != 4)
 		return report_year_too_short(type, *text, bad);
 	if (type->options->date_order == HTABLE_DATES_YMD)
 		return htable_refuse_text(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
 								  "Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
+	if (type->options->date_order == HTABLE_DATES_DMY)
+	{
+		day = (rc_bytes) {text->data, first};
+		month = (rc_bytes) {text->data + first + 1, second};
+	}
+	else
+	{
+		month = (rc_bytes) {text->data, first};
+		day = (rc_bytes) {text->data + first + 1, second};
+	}
 	*text = htable_text_bytes(psprintf("%.4s-%.*s-%.*s%.*s", data + year_at,
-									   (int) (day_first ? second : first), day_first ? data + first + 1 : data,
-									   (int) (day_first ? first : second), day_first ? data : data + first + 1,
+									   (int) month.len, month.data, (int) day.len, day.data,
 									   (int) (text->len - year_at - 4), data + year_at + 4));
 	return true;
 }
@@ -170,13 +184,22 @@ parse_iso_time(rc_bytes text, rc_bytes *rest)
 	int			hour = parse_fixed_digits_at(text, 11, 2, text.data[10] == 'T' ? 'T' : ' ');
 	int			minute = parse_fixed_digits_at(text, 14, 2, ':');
 	int			second = text.len == 16 ? 0 : parse_fixed_digits_at(text, 17, 2, ':');
-	Size		digits = text.len > 19 && text.data[19] == '.' ? count_digits_at(text, 20) : 0;
-	int			fraction = digits > 0 && digits <= 6 ? parse_fixed_digits_at(text, 20, digits, '.') : 0;
+	Size		digits = 0;
+	int			fraction = 0;
 
-	if (hour < 0 || hour >= HOURS_PER_DAY || minute < 0 || minute >= MINS_PER_HOUR || second < 0 ||
-		second >= SECS_PER_MINUTE || digits > 6)
+	if (text.len > 19 && text.data[19] == '.')
+		digits = count_digits_at(text, 20);
+	if (hour < 0 || minute < 0 || second < 0)
 		return -1;
-	*rest = text_from(text, digits > 0 ? 20 + digits : Min(text.len, 19));
+	if (hour >= HOURS_PER_DAY || minute >= MINS_PER_HOUR || second >= SECS_PER_MINUTE || digits > 6)
+		return -1;
+	if (digits > 0)
+	{
+		fraction = parse_fixed_digits_at(text, 20, digits, '.');
+		*rest = text_from(text, 20 + digits);
+	}
+	else
+		*rest = text_from(text, Min(text.len, 19));
 	for (; digits < 6; digits++)
 		fraction *= 10;
 	return hour * USECS_PER_HOUR + minute * USECS_PER_MINUTE + second * USECS_PER_SEC + fraction;
@@ -193,8 +216,14 @@ parse_iso_zone(rc_bytes zone, int *east)
 	if (!is_west && zone.data[0] != '+')
 		return zone.len == 1 ? zone.data[0] == 'Z' : rc_bytes_equal(zone, htable_text_bytes(" UTC"));
 	hours = parse_fixed_digits_at(zone, 1, 2, zone.data[0]);
-	minutes = zone.len == 3 ? 0 : zone.len == 5 ? parse_fixed_digits_at(text_from(zone, 3), 0, 2, '\0') :
-		zone.len == 6 ? parse_fixed_digits_at(zone, 4, 2, ':') : -1;
+	if (zone.len == 3)
+		minutes = 0;
+	else if (zone.len == 5)
+		minutes = parse_fixed_digits_at(text_from(zone, 3), 0, 2, '\0');
+	else if (zone.len == 6)
+		minutes = parse_fixed_digits_at(zone, 4, 2, ':');
+	else
+		minutes = -1;
 	*east = (hours * MINS_PER_HOUR + minutes) * (is_west ? -1 : 1);
 	return hours >= 0 && hours <= MAX_TZDISP_HOUR && minutes >= 0 && minutes < MINS_PER_HOUR;
 }
@@ -211,20 +240,26 @@ parse_iso_date(const HtableFileType *type, rc_bytes text, Datum *value)
 	int			day = parse_fixed_digits_at(text, 8, 2, '-');
 	rc_bytes	zone = {NULL, 0};
 	int			east = 0;
-	int64		time;
+	int64		time = 0;
 	int			days;
 
-	if (year < 1 || month < 1 || month > MONTHS_PER_YEAR || day < 1 || day > day_tab[isleap(year)][month - 1] ||
-		type->base_typmod >= 0)
+	if (year < 1 || month < 1 || month > MONTHS_PER_YEAR)
 		return false;
-	if ((time = text.len == 10 ? 0 : parse_iso_time(text, &zone)) < 0 || (time > 0 && type->base == DATEOID))
+	if (day < 1 || day > day_tab[isleap(year)][month - 1] || type->base_typmod >= 0)
 		return false;
-	if (zone.len == 0 ? !type->assumes_utc :
-		!parse_iso_zone(zone, &east) || (type->is_inferred && type->base == TIMESTAMPOID))
+	if (text.len != 10)
+		time = parse_iso_time(text, &zone);
+	if (time < 0 || (time > 0 && type->base == DATEOID))
+		return false;
+	if (zone.len == 0 && !type->assumes_utc)
+		return false;
+	if (zone.len > 0 && (!parse_iso_zone(zone, &east) || (type->is_inferred && type->base == TIMESTAMPOID)))
 		return false;
 	days = date2j(year, month, day) - POSTGRES_EPOCH_JDATE;
-	*value = type->base == DATEOID ? DateADTGetDatum(days) :
-		TimestampGetDatum(days * USECS_PER_DAY + time - east * USECS_PER_MINUTE);
+	if (type->base == DATEOID)
+		*value = DateADTGetDatum(days);
+	else
+		*value = TimestampGetDatum(days * USECS_PER_DAY + time - east * USECS_PER_MINUTE);
 	return true;
 }
 
@@ -258,7 +293,9 @@ text_after_time_of_day(rc_bytes text, bool *is_rounded)
 		at = end;
 	}
 	text = trim_blanks(text_from(text, at));
-	return begins_with_word(text, "AM") || begins_with_word(text, "PM") ? trim_blanks(text_from(text, 2)) : text;
+	if (begins_with_word(text, "AM") || begins_with_word(text, "PM"))
+		return trim_blanks(text_from(text, 2));
+	return text;
 }
 
 /*
@@ -273,8 +310,10 @@ has_ambiguous_sign(rc_bytes text)
 		Size		end = i + 1;
 		bool		is_zero = true;
 
-		if (letters < strlen("UT") || (text.data[i] != '+' && text.data[i] != '-') ||
-			(i > letters && strchr(letters == strlen("GMT") ? "/-" : "-", text.data[i - letters - 1]) != NULL))
+		if (letters < strlen("UT") || (text.data[i] != '+' && text.data[i] != '-'))
+			continue;
+		/* The letters are the month of a date, or the end of Etc/GMT. */
+		if (i > letters && strchr(letters == strlen("GMT") ? "/-" : "-", text.data[i - letters - 1]) != NULL)
 			continue;
 		for (; end < text.len && (isdigit(text.data[end]) || text.data[end] == ':'); end++)
 			is_zero &= text.data[end] == '0' || text.data[end] == ':';
@@ -294,9 +333,14 @@ htable_type_of_time_text(rc_bytes text)
 		return TEXTOID;
 	if (zone.len == 0)
 		return TIMESTAMPOID;
-	return zone.data[0] == '+' || zone.data[0] == '-' || begins_with_word(zone, "Z") ||
-		begins_with_word(zone, "UTC") || begins_with_word(zone, "GMT") ||
-		memchr(zone.data, '/', zone.len) != NULL ? TIMESTAMPTZOID : TEXTOID;
+	if (zone.data[0] == '+' || zone.data[0] == '-')
+		return TIMESTAMPTZOID;
+	if (begins_with_word(zone, "Z") || begins_with_word(zone, "UTC") || begins_with_word(zone, "GMT"))
+		return TIMESTAMPTZOID;
+	/* A name such as Europe/Berlin. */
+	if (memchr(zone.data, '/', zone.len) != NULL)
+		return TIMESTAMPTZOID;
+	return TEXTOID;
 }
 
 /* Returns whether the text of a time or a timestamp has a zone other than UTC. */
@@ -362,14 +406,17 @@ datetime_part_dropped_by_type(const HtableFileType *type, rc_bytes text)
 {
 	TimeFields	fields;
 
-	if ((type->base != DATEOID && type->base != TIMEOID && type->base != TIMETZOID) ||
-		!split_time(pnstrdup((const char *) text.data, text.len), &fields) || fields.n < 2)
+	if (type->base != DATEOID && type->base != TIMEOID && type->base != TIMETZOID)
+		return NULL;
+	if (!split_time(pnstrdup((const char *) text.data, text.len), &fields) || fields.n < 2)
 		return NULL;
 	if (type->base != DATEOID)
 		return fields.kinds[0] == DTK_DATE ? "has a date" : NULL;
-	return decode_time(&fields, &(int) {0}) &&
-		(fields.tm.tm_hour != 0 || fields.tm.tm_min != 0 || fields.tm.tm_sec != 0 || fields.fsec != 0) ?
-		"has a time of day" : NULL;
+	if (!decode_time(&fields, &(int) {0}))
+		return NULL;
+	if (fields.tm.tm_hour != 0 || fields.tm.tm_min != 0 || fields.tm.tm_sec != 0 || fields.fsec != 0)
+		return "has a time of day";
+	return NULL;
 }
 
 /*
@@ -408,8 +455,10 @@ unquote_next_literal_element(rc_bytes text, Size *at, const char *separators, ui
 	for (bool quoted = false; *at < text.len && (quoted || strchr(separators, text.data[*at]) == NULL); (*at)++)
 	{
 		uint8		c = text.data[*at];
+		bool		has_next = *at + 1 < text.len;
+		bool		is_doubled_quote = has_next && quoted && c == '"' && text.data[*at + 1] == '"';
 
-		if (*at + 1 < text.len && (c == '\\' || (quoted && c == '"' && text.data[*at + 1] == '"')))
+		if ((has_next && c == '\\') || is_doubled_quote)
 			out[len++] = text.data[++*at];
 		else if (c == '"')
 			quoted = !quoted;
@@ -420,12 +469,23 @@ unquote_next_literal_element(rc_bytes text, Size *at, const char *separators, ui
 	return trim_blanks((rc_bytes) {out, len});
 }
 
+/* Returns the characters that end an element in the literal of a composite value, an array or a range. */
+static const char *
+separators_of_literal(HtableFileTypeKind kind)
+{
+	if (kind == HTABLE_FILE_COMPOSITE)
+		return ",)";
+	if (kind == HTABLE_FILE_ARRAY)
+		return "{},";
+	return "{}[](),";
+}
+
 /* Checks a valid date or time, or each one in an array, range or composite value. */
 static bool
 check_all_times(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
 	bool		is_composite = type->kind == HTABLE_FILE_COMPOSITE;
-	const char *separators = is_composite ? ",)" : type->kind == HTABLE_FILE_ARRAY ? "{}," : "{}[](),";
+	const char *separators = separators_of_literal(type->kind);
 	uint8	   *element_buffer;
 	Size		at = is_composite;
 
@@ -443,9 +503,11 @@ check_all_times(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 		unquote_next_literal_element(text, &at, "{", element_buffer);
 	for (int i = 0; at < text.len && (!is_composite || i < type->desc->natts); i += is_composite)
 	{
-		rc_bytes	part = type->parts[i] != NULL ?
-			unquote_next_literal_element(text, &at, separators, element_buffer) : (rc_bytes) {NULL, 0};
+		rc_bytes	part;
 
+		if (type->parts[i] == NULL)
+			continue;
+		part = unquote_next_literal_element(text, &at, separators, element_buffer);
 		if (part.len > 0 && type->parts[i]->has_times && !check_all_times(type->parts[i], part, bad))
 			return false;
 	}

@@ -64,7 +64,10 @@ forms_of_all_numbers(const HtableImportSample *sample)
 	int			forms = 0;
 
 	foreach_ptr(const HtableFileField, field, sample->fields)
-		forms |= has_numbers(field) ? field->number_forms : 0;
+	{
+		if (has_numbers(field))
+			forms |= field->number_forms;
+	}
 	return forms;
 }
 
@@ -90,9 +93,13 @@ keep_separators_as_text(const HtableImportSample *sample, HtableFileField *field
 	if (sample->user_gave_separator && !has_thousands)
 		field->typid = TEXTOID;
 	else
-		keep_as_text(field, "the files do not prove its decimal or thousands separators",
-					 option_may_help ? "To read numbers, import with the option decimal_separator, or use to_number." :
-					 "To read numbers, use to_number.");
+	{
+		const char *hint = "To read numbers, use to_number.";
+
+		if (option_may_help)
+			hint = "To read numbers, import with the option decimal_separator, or use to_number.";
+		keep_as_text(field, "the files do not prove its decimal or thousands separators", hint);
+	}
 }
 
 /* Names the value that has made a field of numbers text, unless it also has words. */
@@ -100,12 +107,14 @@ static void
 tell_of_odd_value(const HtableImportSample *sample, HtableFileField *field)
 {
 	bool		is_among_numbers = (field->number_forms & TELLING_FORMS) && !field->has_words;
+	const char *hint = "Convert the text in the query.";
 
-	if (field->typid == TEXTOID && field->odd_value.len > 0 && is_among_numbers)
-		keep_as_text(field, psprintf("it has \"%s\" among its numbers", htable_excerpt_for_message(field->odd_value)),
-					 sample->options->format == HTABLE_FORMAT_CSV ?
-					 "If that means NULL, give it in the option \"null\". Otherwise convert the text in the query." :
-					 "Convert the text in the query.");
+	if (field->typid != TEXTOID || field->odd_value.len == 0 || !is_among_numbers)
+		return;
+	if (sample->options->format == HTABLE_FORMAT_CSV)
+		hint = "If that means NULL, give it in the option \"null\". Otherwise convert the text in the query.";
+	keep_as_text(field, psprintf("it has \"%s\" among its numbers", htable_excerpt_for_message(field->odd_value)),
+				 hint);
 }
 
 /* ---- the forms of the values ---- */
@@ -163,9 +172,9 @@ is_contradicted_by_thousands(const HtableImportSample *sample, const HtableFileF
 		return false;
 	if (sample->options->format != HTABLE_FORMAT_CSV)
 		return (all_forms & HTABLE_NUMBER_MILLIONS) != 0;
-	foreach_ptr(const HtableFileField, item, sample->fields)
+	foreach_ptr(const HtableFileField, other, sample->fields)
 	{
-		if (item->notations.seen & contrary)
+		if (other->notations.seen & contrary)
 			return true;
 	}
 	return false;
@@ -240,13 +249,12 @@ scan_for_failures(const HtableImportSample *sample, const HtableFileTable *table
 	Datum	   *values = palloc_array(Datum, table->nfields);
 	bool	   *nulls = palloc_array(bool, table->nfields);
 	MemoryContext caller;
-	ListCell   *lc;
 
 	read->has_failed = palloc0_array(bool, table->nfields);
 	caller = MemoryContextSwitchTo(of_record);
-	foreach(lc, sample->files)
+	foreach_ptr(const HtableFileEntry, entry, sample->files)
 	{
-		htable_file_rows_open(rows, lfirst(lc), foreach_current_index(lc), list_length(sample->files));
+		htable_file_rows_open(rows, entry, foreach_current_index(entry), list_length(sample->files));
 		read->supplies = NIL;
 		for (int64 n = 0; n < sample->max_records && htable_file_rows_next(rows, values, nulls); n++)
 			MemoryContextReset(of_record);
@@ -303,21 +311,20 @@ void
 htable_settle_imported_numbers(const HtableImportSample *sample)
 {
 	int			all_forms = forms_of_all_numbers(sample);
-	ListCell   *lc;
 
-	foreach(lc, sample->fields)
+	foreach_ptr(HtableFileField, field, sample->fields)
 	{
-		if (has_numbers(lfirst(lc)))
-			judge_forms_of_field(sample, lfirst(lc), all_forms);
+		if (has_numbers(field))
+			judge_forms_of_field(sample, field, all_forms);
 		else
-			tell_of_odd_value(sample, lfirst(lc));
+			tell_of_odd_value(sample, field);
 	}
 	while (try_numeric_columns(sample))
 		continue;
 	all_forms = forms_of_all_numbers(sample);
-	foreach(lc, sample->fields)
+	foreach_ptr(HtableFileField, field, sample->fields)
 	{
-		if (has_numbers(lfirst(lc)))
-			refuse_possible_thousands(sample, lfirst(lc), all_forms);
+		if (has_numbers(field))
+			refuse_possible_thousands(sample, field, all_forms);
 	}
 }

@@ -62,10 +62,13 @@ htable_json_split_members(rc_bytes json, HtableJsonParts *parts, bool *ends_earl
 {
 	*ends_early = false;
 	if (unlikely(!rc_json_split(json, parts)))
-		return !parts->too_large ? report_invalid_json(json, ends_early, bad) :
-			htable_file_value_error(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
-									psprintf("JSON has more than %d levels, or more than %d members or items",
-											 RC_JSON_MAX_DEPTH, RC_JSON_MAX_PARTS));
+	{
+		if (!parts->too_large)
+			return report_invalid_json(json, ends_early, bad);
+		return htable_file_value_error(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+									   psprintf("JSON has more than %d levels, or more than %d members or items",
+												RC_JSON_MAX_DEPTH, RC_JSON_MAX_PARTS));
+	}
 	if (unlikely(parts->n > parts->capacity))
 	{
 		parts->capacity = parts->n;
@@ -73,8 +76,10 @@ htable_json_split_members(rc_bytes json, HtableJsonParts *parts, bool *ends_earl
 		parts->values = repalloc(parts->values, parts->capacity * sizeof(rc_bytes));
 		rc_json_split(json, parts);
 	}
+	if (!parts->has_escapes)
+		return true;
 	/* A name with an untranslatable escape is kept as written, and so matches no column. */
-	for (int i = 0; parts->has_escapes && i < parts->n && parts->names[i].data != NULL; i++)
+	for (int i = 0; i < parts->n && parts->names[i].data != NULL; i++)
 	{
 		rc_bytes	quoted = {parts->names[i].data - 1, parts->names[i].len + 2};
 
@@ -148,9 +153,13 @@ add_json_items_to_array(ArrayBuilder *elements, rc_bytes json, int level, Htable
 	for (int i = 0; i < items.n; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (level + 1 < elements->ndims ? !add_json_items_to_array(elements, items.values[i], level + 1, bad) :
-			!htable_json_to_datum(elements->type, items.values[i], &value, bad) ||
-			!htable_file_check_null_member(elements->type, value, bad))
+		if (level + 1 < elements->ndims)
+		{
+			if (!add_json_items_to_array(elements, items.values[i], level + 1, bad))
+				return false;
+		}
+		else if (!htable_json_to_datum(elements->type, items.values[i], &value, bad) ||
+				 !htable_file_check_null_member(elements->type, value, bad))
 			return false;
 		if (level + 1 == elements->ndims)
 			accumArrayResult(elements->values, value.value, value.isnull, elements->type->codec->typid,
@@ -212,6 +221,7 @@ static bool
 json_container_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad)
 {
 	bool		is_array = json.data[0] == '[';
+	bool		good;
 
 	check_stack_depth();
 	if (type->kind == HTABLE_FILE_STRING)
@@ -221,9 +231,11 @@ json_container_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *valu
 								 psprintf("invalid value for type %s: %s is an %s", format_type_be(type->base),
 										  htable_excerpt_for_message(json), is_array ? "array" : "object"));
 	value->isnull = false;
-	return (is_array ? json_array_to_datum(type, json, &value->value, bad) :
-			json_object_to_composite(type, json, &value->value, bad)) &&
-		htable_codec_check_domain(type->codec, value->value, bad);
+	if (is_array)
+		good = json_array_to_datum(type, json, &value->value, bad);
+	else
+		good = json_object_to_composite(type, json, &value->value, bad);
+	return good && htable_codec_check_domain(type->codec, value->value, bad);
 }
 
 bool
@@ -247,7 +259,7 @@ htable_json_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *value, 
 	if (!isdigit(json.data[json.len - 1]) && type->kind != HTABLE_FILE_FRACTION && type->kind != HTABLE_FILE_STRING &&
 		!htable_json_check_finite(type->base, json, bad))
 		return false;
-	return htable_file_text_to_datum(type, json,
-									 json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES :
-									 HTABLE_SPELLED_AS_NUMBER, value, bad);
+	if (json.data[0] == 't' || json.data[0] == 'f')
+		return htable_file_text_to_datum(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
+	return htable_file_text_to_datum(type, json, HTABLE_SPELLED_AS_NUMBER, value, bad);
 }

@@ -31,12 +31,19 @@ bool
 htable_run_ignoring_data_errors(bool (*run) (void *), void *arg)
 {
 	ErrorData  *error = htable_attempt(run, arg, !IsInParallelMode());
-	int			category = error != NULL ? ERRCODE_TO_CATEGORY(error->sqlerrcode) : 0;
 
-	if (error != NULL && category != ERRCODE_DATA_EXCEPTION && category != ERRCODE_SYSTEM_ERROR &&
-		category != ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION && category != ERRCODE_FEATURE_NOT_SUPPORTED)
-		ReThrowError(error);
-	return error == NULL;
+	if (error == NULL)
+		return true;
+	switch (ERRCODE_TO_CATEGORY(error->sqlerrcode))
+	{
+		case ERRCODE_DATA_EXCEPTION:
+		case ERRCODE_SYSTEM_ERROR:
+		case ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION:
+		case ERRCODE_FEATURE_NOT_SUPPORTED:
+			return false;
+		default:
+			ReThrowError(error);
+	}
 }
 
 /* Compares the current record's field, which was read as text, with its partition directory. */
@@ -49,12 +56,14 @@ compare_field_with_partition(const HtableFileReadState *read, int index, const H
 
 	if (!read->in_record[index])
 		return HTABLE_PARTITION_FIELD_ABSENT;
+	if (read->nulls[index] && partition->is_null)
+		return HTABLE_PARTITION_FIELD_REPEATS;
 	if (read->nulls[index] || partition->is_null)
-		return read->nulls[index] == partition->is_null ?
-			HTABLE_PARTITION_FIELD_REPEATS : HTABLE_PARTITION_FIELD_DIFFERS;
+		return HTABLE_PARTITION_FIELD_DIFFERS;
 	value = htable_text_to_server((const char *) partition->value.data, partition->value.len, &len, &ignored);
-	return value != NULL && strcmp(pnstrdup(value, len), TextDatumGetCString(read->values[index])) == 0 ?
-		HTABLE_PARTITION_FIELD_REPEATS : HTABLE_PARTITION_FIELD_DIFFERS;
+	if (value != NULL && strcmp(pnstrdup(value, len), TextDatumGetCString(read->values[index])) == 0)
+		return HTABLE_PARTITION_FIELD_REPEATS;
+	return HTABLE_PARTITION_FIELD_DIFFERS;
 }
 
 void
@@ -93,9 +102,10 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 	{
 		for (int i = 0; i < table->nfields; i++)
 		{
-			HtablePartitionField field = of_field[i] == NULL ? HTABLE_PARTITION_FIELD_UNSAMPLED :
-				compare_field_with_partition(read, copy.fields[i].index, of_field[i]);
+			HtablePartitionField field = HTABLE_PARTITION_FIELD_UNSAMPLED;
 
+			if (of_field[i] != NULL)
+				field = compare_field_with_partition(read, copy.fields[i].index, of_field[i]);
 			found[i] = Max(found[i], field);
 		}
 		MemoryContextReset(of_record);
@@ -136,7 +146,9 @@ compare_files_larger_first(const ListCell *a, const ListCell *b)
 	const HtableFileEntry *x = lfirst(a);
 	const HtableFileEntry *y = lfirst(b);
 
-	return x->size != y->size ? (x->size < y->size) - (x->size > y->size) : strcmp(x->path, y->path);
+	if (x->size != y->size)
+		return (x->size < y->size) - (x->size > y->size);
+	return strcmp(x->path, y->path);
 }
 
 /* Samples the largest of sample->files, and raises `fields` to what they show. */

@@ -57,9 +57,12 @@ raise_avro_error(rc_status status, const char *fault)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("Avro file exceeds a limit: %s", fault)));
+	if (status == RC_INVALID)
+		ereport(ERROR,
+				(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				 errmsg("invalid Avro schema: %s", fault)));
 	ereport(ERROR,
 			(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-			 status == RC_INVALID ? errmsg("invalid Avro schema: %s", fault) :
 			 errmsg("Avro file is damaged: %s", fault)));
 }
 
@@ -75,9 +78,11 @@ raise_if_cursor_failed(const rc_avro_cursor *cursor)
 static bool
 is_record_or_union_of_records(const rc_avro_type *root)
 {
-	bool		found = root->kind == RC_AVRO_RECORD;
+	bool		found = false;
 
-	for (int i = 0; root->kind == RC_AVRO_UNION && i < root->count; i++)
+	if (root->kind != RC_AVRO_UNION)
+		return root->kind == RC_AVRO_RECORD;
+	for (int i = 0; i < root->count; i++)
 	{
 		if (root->parts[i]->kind == RC_AVRO_RECORD)
 			found = true;
@@ -208,7 +213,9 @@ count_record_branches(const rc_avro_type *type)
 {
 	int			n = 0;
 
-	for (int i = 0; type->kind == RC_AVRO_UNION && i < type->count; i++)
+	if (type->kind != RC_AVRO_UNION)
+		return 0;
+	for (int i = 0; i < type->count; i++)
 		n += type->parts[i]->kind == RC_AVRO_RECORD;
 	return n;
 }
@@ -217,6 +224,7 @@ static void *
 avro_begin(HtableFileReadState *read)
 {
 	AvroReader *reader = palloc0(sizeof(*reader));
+	int			nbranches;
 
 	reader->host = htable_memory_host(CurrentMemoryContext);
 	reader->file = rc_avro_file_open(&reader->host, read->storage->record_limit);
@@ -231,8 +239,8 @@ avro_begin(HtableFileReadState *read)
 		reject_duplicate_union_branches(reader->row_type);
 	if (reader->row_type->is_ambiguous || read->table->record != NULL || read->table->rel == NULL)
 		check_ambiguous_union(read, reader->root);
-	reader->layouts = palloc0((reader->row_type->kind == RC_AVRO_UNION ? reader->row_type->count :
-							   1) * sizeof(AvroFieldColumnMap *));
+	nbranches = reader->row_type->kind == RC_AVRO_UNION ? reader->row_type->count : 1;
+	reader->layouts = palloc0(nbranches * sizeof(AvroFieldColumnMap *));
 	return reader;
 }
 
@@ -313,12 +321,11 @@ decode_fields_into_columns(HtableFileReadState *read, rc_avro_cursor *cursor, co
 			htable_file_end_column(read, good, &result, bad);
 		}
 	}
-	foreach_int(ambiguou, layout->ambiguous)
+	foreach_int(column, layout->ambiguous)
 	{
-		HtableBadValue *bad = htable_file_begin_column(read, &table->fields[ambiguou], &bad_buffer);
+		HtableBadValue *bad = htable_file_begin_column(read, &table->fields[column], &bad_buffer);
 
-		htable_file_end_column(read, htable_report_ambiguous_field(table->field_names[ambiguou], bad),
-							   &result, bad);
+		htable_file_end_column(read, htable_report_ambiguous_field(table->field_names[column], bad), &result, bad);
 	}
 }
 

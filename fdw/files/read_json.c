@@ -154,12 +154,18 @@ detect_json_layout(HtableFileTextBuffer *text, bool prefers_lines)
 		return whole ? LAYOUT_LINES : LAYOUT_ARRAY;
 	}
 	if (first == '[')
-		return !prefers_lines || next == '{' || next == ']' || next == '\0' ? LAYOUT_ARRAY : LAYOUT_LINES;
+	{
+		bool		may_hold_records = next == '{' || next == ']' || next == '\0';
+
+		return may_hold_records || !prefers_lines ? LAYOUT_ARRAY : LAYOUT_LINES;
+	}
 	if (first != '{' || lines_follow)
 		return prefers_lines ? LAYOUT_LINES : LAYOUT_SEQUENCE;
 	len = json_value_length(text, true, &whole);
+	if (!whole && prefers_lines && offset_after_space(text, 1) < len)
+		return LAYOUT_LINES;
 	if (!whole)
-		return prefers_lines && offset_after_space(text, 1) < len ? LAYOUT_LINES : LAYOUT_SEQUENCE;
+		return LAYOUT_SEQUENCE;
 	while (htable_text_peek(text, len) == ' ' || text->at[len] == '\t')
 		len++;
 	return text->at[len] == '{' ? LAYOUT_SEQUENCE : LAYOUT_LINES;
@@ -204,8 +210,10 @@ advance_to_next_array_item(HtableFileReadState *read, JsonReader *reader)
 
 		if (c == '\0' && begins)
 			return false;
-		if (c != '\0' && (begins ? c != '[' : c != ',' && c != ']'))
-			raise_unexpected_character(read, text, begins ? "the end of the file" : "\",\" or \"]\"");
+		if (begins && c != '[')
+			raise_unexpected_character(read, text, "the end of the file");
+		if (!begins && c != '\0' && c != ',' && c != ']')
+			raise_unexpected_character(read, text, "\",\" or \"]\"");
 		htable_text_consume(text, c != '\0');
 		reader->in_array = c != ']';
 		if (!reader->in_array)
@@ -304,14 +312,37 @@ convert_members_to_columns(HtableFileReadState *read, JsonReader *reader)
 		HtableBadValue bad_buffer;
 		HtableBadValue *bad;
 		NullableDatum value = {0};
+		bool		good;
 
 		if (!column->wanted || source == HTABLE_FIELD_ABSENT)
 			continue;
 		bad = htable_file_begin_column(read, column, &bad_buffer);
-		htable_file_end_column(read, source >= 0 ?
-							  htable_json_to_datum(column->type, reader->members.values[source], &value, bad) :
-							  htable_report_ambiguous_field(table->field_names[i], bad), &value, bad);
+		if (source >= 0)
+			good = htable_json_to_datum(column->type, reader->members.values[source], &value, bad);
+		else
+			good = htable_report_ambiguous_field(table->field_names[i], bad);
+		htable_file_end_column(read, good, &value, bad);
 	}
+}
+
+/* Reports a record that is no valid JSON.  Only in JSON lines can a scan continue after it. */
+static void
+report_invalid_record(HtableFileReadState *read, const JsonReader *reader, bool ends_early, const HtableBadValue *bad)
+{
+	bool		may_be_title = read->number == 1 && read->record.data[0] != '{';
+	const char *hint = NULL;
+
+	if (reader->layout != LAYOUT_LINES)
+	{
+		if (may_be_title)
+			hint = "The option \"skip_lines\" skips a title. The format \"jsonl\" continues after a bad line.";
+		htable_file_value_error(NULL, bad->sqlerrcode, hint, bad->message);
+	}
+	if (may_be_title)
+		hint = "The option \"skip_lines\" skips a title.";
+	else if (read->number == 1 && ends_early)
+		hint = "The format \"json\" reads records of several lines.";
+	htable_file_report_bad_record(read, bad->sqlerrcode, hint, bad->message);
 }
 
 static bool
@@ -322,7 +353,12 @@ json_next(HtableFileReadState *read, void *state)
 	bool		is_last;
 	bool		ends_early;
 
-	if (reader->layout == LAYOUT_ARRAY ? !advance_to_next_array_item(read, reader) : skip_space(reader->text) == '\0')
+	if (reader->layout == LAYOUT_ARRAY)
+	{
+		if (!advance_to_next_array_item(read, reader))
+			return false;
+	}
+	else if (skip_space(reader->text) == '\0')
 		return false;
 	read->number++;
 	read->members = &reader->members;
@@ -331,17 +367,7 @@ json_next(HtableFileReadState *read, void *state)
 	{
 		if (is_last && ends_early && read->record.data[0] == '{')
 			htable_raise_truncated_file("Its last record has no end.");
-		if (reader->layout != LAYOUT_LINES)
-			htable_file_value_error(NULL, bad.sqlerrcode,
-							  read->number == 1 && read->record.data[0] != '{' ?
-							  "The option \"skip_lines\" skips a title. The format \"jsonl\" continues after a bad "
-							  "line." : NULL,
-							  bad.message);
-		htable_file_report_bad_record(read, bad.sqlerrcode,
-									  read->number == 1 && read->record.data[0] != '{' ?
-									  "The option \"skip_lines\" skips a title." :
-									  read->number == 1 && ends_early ?
-									  "The format \"json\" reads records of several lines." : NULL, bad.message);
+		report_invalid_record(read, reader, ends_early, &bad);
 	}
 	else if (likely(read->record.data[0] == '{'))
 		convert_members_to_columns(read, reader);
