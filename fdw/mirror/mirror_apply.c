@@ -197,7 +197,10 @@ postpone_keys_by_region(const HtableMirrorRel *mrel, List *keys, HtableQueueEntr
 		for (; i < list_length(keys) && htable_regions_find_by_key(&regions, *(rc_bytes *) list_nth(keys, i)) == region;
 			 i++, model.changes.nkeys++)
 			htable_changes_add_key(&bytes, *(rc_bytes *) list_nth(keys, i));
-		model.changes.region = region != NULL ? htable_region_encoded_name(region->name) : (rc_bytes) {NULL, 0};
+		if (region != NULL)
+			model.changes.region = htable_region_encoded_name(region->name);
+		else
+			model.changes.region = (rc_bytes) {NULL, 0};
 		model.changes.keys = (rc_bytes) {(const uint8_t *) bytes.data, bytes.len};
 		htable_private_list_add(mrel->mirror->local, HTABLE_LIST_POSTPONED, &model);
 	}
@@ -250,10 +253,8 @@ apply_visible_queue_entries(HtableMirrorRel *mrel, const List *entries, bool *re
 static void
 add_entries_to_postponed_list(const HtableMirrorRel *mrel, const List *entries)
 {
-	ListCell   *lc;
-
-	foreach(lc, entries)
-		htable_private_list_add(mrel->mirror->local, HTABLE_LIST_POSTPONED, lfirst(lc));
+	foreach_ptr(HtableQueueEntry, entry, entries)
+		htable_private_list_add(mrel->mirror->local, HTABLE_LIST_POSTPONED, entry);
 }
 
 /* Applies one batch of the queue, and determines which of the other jobs have work. */
@@ -304,9 +305,13 @@ apply_postponed_changes(ApplyWorkerTurn *turn, HtableMirrorRel *mrel)
 	if (entries == NIL)
 		return;
 	left = apply_visible_queue_entries(mrel, entries, &turn->region_timed_out);
-	htable_private_list_delete(has_others ? entries : list_difference_ptr(entries, left));
 	if (has_others)
+	{
+		htable_private_list_delete(entries);
 		add_entries_to_postponed_list(mrel, left);
+	}
+	else
+		htable_private_list_delete(list_difference_ptr(entries, left));
 	if (left != NIL)
 		turn->next_run_at = ms_from_now(Max(Min((GetCurrentTimestamp() - all.received) / US_PER_MS,
 												POSTPONED_RETRY_MAX_DELAY_MS),
@@ -357,6 +362,14 @@ run_comparison_step(ApplyWorkerTurn *turn, HtableMirrorRel *mrel)
 
 /* ---- one job's transaction ---- */
 
+/* Returns false if one of the mirror's tables is gone, or its lock is not available. */
+static bool
+try_lock_both_tables(const HtableMirror *mirror)
+{
+	return ConditionalLockRelationOid(mirror->local, RowExclusiveLock) &&
+		ConditionalLockRelationOid(mirror->foreign, AccessShareLock) && htable_mirror_tables_exist(mirror);
+}
+
 /* Locks the mirror and both of its tables, and returns it.  Returns NULL if it is gone or a lock is not available. */
 static HtableMirror *
 try_lock_mirror(ApplyWorkerTurn *turn)
@@ -364,8 +377,7 @@ try_lock_mirror(ApplyWorkerTurn *turn)
 	bool		has_lock = htable_mirror_lock(HTABLE_LOCK_MIRROR, turn->local, false);
 	HtableMirror *mirror = htable_mirror_find(turn->local);
 
-	turn->is_blocked = !has_lock || mirror == NULL || !ConditionalLockRelationOid(mirror->local, RowExclusiveLock) ||
-		!ConditionalLockRelationOid(mirror->foreign, AccessShareLock) || !htable_mirror_tables_exist(mirror);
+	turn->is_blocked = !has_lock || mirror == NULL || !try_lock_both_tables(mirror);
 	if (has_lock && mirror == NULL)
 		htable_schedule_remove_mirror(turn->local);
 	htable_schedule_set_mirror_blocked(turn->is_blocked && mirror != NULL);
@@ -386,16 +398,18 @@ static void
 reschedule_retry_of_failed_rows(ApplyWorkerTurn *turn, const HtableMirrorRel *mrel)
 {
 	HtableMirrorJobState *progress = &turn->progress;
+	bool		is_backing_off = progress->failures[HTABLE_JOB_RETRY] != 0 || progress->timeouts[HTABLE_JOB_RETRY] != 0;
+	bool		may_unblock_few = mrel->changed > 0 && progress->retry_failed <= IMMEDIATE_RETRY_MAX_FAILED_ROWS;
 
 	if (mrel->has_conflicts)
 		progress->retry_pause = 0;
 	turn->has_work[HTABLE_JOB_RETRY] |= mrel->has_conflicts;
+	if (turn->job == HTABLE_JOB_RETRY)
+		return;
 	/* Many rows fail together during a large change in HBase, so wait for the rest of that change. */
-	if (turn->job != HTABLE_JOB_RETRY && mrel->has_conflicts && mrel->failed > IMMEDIATE_RETRY_MAX_FAILED_ROWS)
+	if (mrel->has_conflicts && mrel->failed > IMMEDIATE_RETRY_MAX_FAILED_ROWS)
 		progress->not_before[HTABLE_JOB_RETRY] = ms_from_now(IDLE_MIRROR_RECHECK_MS);
-	else if (turn->job != HTABLE_JOB_RETRY && progress->failures[HTABLE_JOB_RETRY] == 0 &&
-			 progress->timeouts[HTABLE_JOB_RETRY] == 0 &&
-		(mrel->has_conflicts || (mrel->changed > 0 && progress->retry_failed <= IMMEDIATE_RETRY_MAX_FAILED_ROWS)))
+	else if (!is_backing_off && (mrel->has_conflicts || may_unblock_few))
 		progress->not_before[HTABLE_JOB_RETRY] = Min(progress->not_before[HTABLE_JOB_RETRY], progress->earliest_retry);
 }
 
@@ -436,9 +450,11 @@ static void
 store_job_error(void *arg)
 {
 	const ApplyWorkerTurn *turn = arg;
-	HtableMirror *mirror = htable_mirror_lock(HTABLE_LOCK_MIRROR, turn->local, false) ?
-		htable_mirror_find(turn->local) : NULL;
+	HtableMirror *mirror;
 
+	if (!htable_mirror_lock(HTABLE_LOCK_MIRROR, turn->local, false))
+		return;
+	mirror = htable_mirror_find(turn->local);
 	if (mirror == NULL || !htable_mirror_tables_exist(mirror))
 		return;
 	if (mirror->error == NULL || strcmp(mirror->error, turn->error) != 0)
@@ -489,9 +505,16 @@ run_and_reschedule_job(ApplyWorkerTurn *turn, HtableMirrorJob job)
 	if (job == HTABLE_JOB_QUEUE)
 		progress->checked_at = turn->began;
 	progress->failures[job] = 0;
-	progress->timeouts[job] = turn->region_timed_out ? progress->timeouts[job] + 1 : 0;
-	progress->not_before[job] = turn->region_timed_out ?
-		Max(ms_from_now(IDLE_MIRROR_RECHECK_MS), 2 * GetCurrentTimestamp() - turn->began) : turn->next_run_at;
+	if (turn->region_timed_out)
+	{
+		progress->timeouts[job]++;
+		progress->not_before[job] = Max(ms_from_now(IDLE_MIRROR_RECHECK_MS), 2 * GetCurrentTimestamp() - turn->began);
+	}
+	else
+	{
+		progress->timeouts[job] = 0;
+		progress->not_before[job] = turn->next_run_at;
+	}
 	progress->retry_cursor = turn->retry_cursor;
 }
 

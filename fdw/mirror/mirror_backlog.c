@@ -25,9 +25,9 @@ find_or_add_watched_table(const HtableMirror *mirror)
 	MemoryContext caller;
 	WatchedTable *table;
 
-	foreach_ptr(WatchedTable, item, watched)
-		if (strcmp(item->table_name, mirror->table_name) == 0)
-			return item;
+	foreach_ptr(WatchedTable, known, watched)
+		if (strcmp(known->table_name, mirror->table_name) == 0)
+			return known;
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	table = palloc0(sizeof(WatchedTable));
 	table->table_name = pstrdup(mirror->table_name);
@@ -118,10 +118,9 @@ htable_backlog_poll(List *mirrors, Oid role)
 	int64		unsent_age = 0;
 	uint64		logs = 0;
 	rc_error	err;
-	ListCell   *lc;
 
-	foreach(lc, mirrors)
-		find_or_add_watched_table(lfirst(lc));
+	foreach_ptr(const HtableMirror, mirror, mirrors)
+		find_or_add_watched_table(mirror);
 	watches = palloc(sizeof(rc_backlog_watch *) * list_length(watched));
 	foreach_ptr(WatchedTable, table, watched)
 		watches[foreach_current_index(table)] = table->watch;

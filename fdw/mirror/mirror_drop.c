@@ -40,8 +40,11 @@ check_drop_of_mirrored_table(Oid table)
 {
 	bool		checks = htable_is_read_only();
 	bool		warns = get_rel_relkind(table) == RELKIND_FOREIGN_TABLE && htable_worker_is_running(HTABLE_FOLLOWER);
-	List	   *mirrors = checks || warns ? htable_mirrors_with_both_tables() : NIL;
+	List	   *mirrors;
 
+	if (!checks && !warns)
+		return;
+	mirrors = htable_mirrors_with_both_tables();
 	foreach_ptr(const HtableMirror, mirror, mirrors)
 	{
 		if (checks && (mirror->local == table || mirror->foreign == table || htable_is_mirror_list_table(table)))

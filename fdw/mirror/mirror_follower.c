@@ -116,8 +116,11 @@ warn_if_queue_is_overdue(TrackedMirror *tracked, const HtableMirror *mirror)
 static void
 end_mirror_if_table_dropped(Oid local)
 {
-	HtableMirror *mirror = htable_mirror_lock(HTABLE_LOCK_MIRROR, local, false) ? htable_mirror_find(local) : NULL;
+	HtableMirror *mirror;
 
+	if (!htable_mirror_lock(HTABLE_LOCK_MIRROR, local, false))
+		return;
+	mirror = htable_mirror_find(local);
 	if (mirror != NULL && !htable_mirror_tables_exist(mirror))
 		htable_mirror_delete(mirror);
 }
@@ -176,7 +179,9 @@ remove_peer_and_exit(void)
 static bool
 is_same_text(const char *a, const char *b)
 {
-	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+	if (a == NULL || b == NULL)
+		return a == b;
+	return strcmp(a, b) == 0;
 }
 
 /* Adds a MirrorUpdate to follower->updates if the mirror's source or warning has changed, or regions were truncated. */
@@ -199,7 +204,8 @@ collect_mirror_update_if_changed(FollowerWorkerState *follower, const HtableMirr
 		(update.truncated == NULL && stored->source == found->source && is_same_text(stored->warning, found->warning)))
 		return;
 	caller = MemoryContextSwitchTo(follower->round);
-	update.warning = found->warning != NULL ? pstrdup(found->warning) : NULL;
+	if (found->warning != NULL)
+		update.warning = pstrdup(found->warning);
 	follower->updates = lappend(follower->updates,
 								memcpy(palloc(sizeof(MirrorUpdate)), &update, sizeof(MirrorUpdate)));
 	MemoryContextSwitchTo(caller);
@@ -275,10 +281,12 @@ publish_read_only_warning(FollowerWorkerState *follower)
 		htable_worker_require_gap_checks(true);
 		follower->peer_check_at = 0;
 	}
-	htable_mirror_problem_set(HTABLE_TROUBLE_READ_ONLY,
-							  !htable_is_read_only() || hash_get_num_entries(follower->tracked) == 0 ? NULL :
-							  "no changes arrive while \"htable_fdw.read_only\" is on. "
-							  "HBase keeps its logs unless another server has the peer.");
+	if (htable_is_read_only() && hash_get_num_entries(follower->tracked) != 0)
+		htable_mirror_problem_set(HTABLE_TROUBLE_READ_ONLY,
+								  "no changes arrive while \"htable_fdw.read_only\" is on. "
+								  "HBase keeps its logs unless another server has the peer.");
+	else
+		htable_mirror_problem_set(HTABLE_TROUBLE_READ_ONLY, NULL);
 }
 
 static void
@@ -335,9 +343,10 @@ apply_changes_if_no_workers(void)
 	if (htable_schedule_has_workers() ||
 		(htable_worker_is_running(HTABLE_RECEIVER) && htable_mirror_problem_get(HTABLE_TROUBLE_POOL) == NULL))
 		return MAIN_LOOP_DELAY_MS;
-	return htable_mirror_problem_get(HTABLE_TROUBLE_POOL) != NULL ||
-		htable_mirror_problem_get(HTABLE_TROUBLE_SINK) != NULL ?
-		htable_apply_next_due_mirror() : STARTUP_LOOP_DELAY_MS;
+	if (htable_mirror_problem_get(HTABLE_TROUBLE_POOL) != NULL ||
+		htable_mirror_problem_get(HTABLE_TROUBLE_SINK) != NULL)
+		return htable_apply_next_due_mirror();
+	return STARTUP_LOOP_DELAY_MS;
 }
 
 void
@@ -371,10 +380,13 @@ htable_follower_main(Datum arg)
 			const char *error = htable_worker_run_get_error_text(poll_replication_backlog, &follower);
 
 			if (error != NULL)
+			{
 				htable_mirror_problem_set(HTABLE_TROUBLE_BACKLOG,
 										  psprintf("it is not known what HBase has yet to ship: %s", error));
-			follower.backlog_check_at = error != NULL ? ms_from_now(PEER_CHECK_INTERVAL_MS) :
-				backoff_end_time(began, BACKLOG_POLL_MIN_INTERVAL_MS);
+				follower.backlog_check_at = ms_from_now(PEER_CHECK_INTERVAL_MS);
+			}
+			else
+				follower.backlog_check_at = backoff_end_time(began, BACKLOG_POLL_MIN_INTERVAL_MS);
 		}
 		pause = apply_changes_if_no_workers();
 		htable_worker_wait_latch_or_socket(Min(pause, TimestampDifferenceMilliseconds(GetCurrentTimestamp(),

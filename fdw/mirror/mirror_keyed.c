@@ -41,8 +41,10 @@ htable_keyed_scan_begin_at_hash(Relation table, Oid local, uint64 hash, bool abo
 	ScanKeyData keys[2];
 
 	ScanKeyInit(&keys[0], 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(local));
-	ScanKeyInit(&keys[1], 2, above ? BTGreaterStrategyNumber : BTEqualStrategyNumber, above ? F_INT8GT : F_INT8EQ,
-				UInt64GetDatum(hash));
+	if (above)
+		ScanKeyInit(&keys[1], 2, BTGreaterStrategyNumber, F_INT8GT, UInt64GetDatum(hash));
+	else
+		ScanKeyInit(&keys[1], 2, BTEqualStrategyNumber, F_INT8EQ, UInt64GetDatum(hash));
 	return htable_keyed_scan_begin_with_keys(table, keys);
 }
 

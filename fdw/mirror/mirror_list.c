@@ -85,8 +85,9 @@ try_open_mirror_list(LOCKMODE mode)
 {
 	Relation	table = htable_open_any_extension_table(MIRROR_LIST_TABLE_NAME, mode);
 
-	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_NCOLUMNS_IN_VERSION_1_2 ?
-		table : htable_check_column_count(table, LIST_COLUMNS);
+	if (table != NULL && RelationGetNumberOfAttributes(table) == LIST_NCOLUMNS_IN_VERSION_1_2)
+		return table;
+	return htable_check_column_count(table, LIST_COLUMNS);
 }
 
 bool
@@ -152,12 +153,16 @@ mirror_from_tuple(HeapTuple row, TupleDesc desc)
 		.comparing = DatumGetBool(values[LIST_COMPARING]),
 		.changed_at = DatumGetTimestampTz(values[LIST_CHANGED_AT]),
 		.compared_at = DatumGetTimestampTz(values[LIST_COMPARED_AT]),
-		.repaired_rows = DatumGetInt64(values[LIST_HEALED]),
-		.warning = nulls[LIST_WARNING] ? NULL : TextDatumGetCString(values[LIST_WARNING]),
-		.error = nulls[LIST_ERROR] ? NULL : TextDatumGetCString(values[LIST_ERROR]),
-		.search_path = nulls[LIST_SEARCH_PATH] ? NULL : TextDatumGetCString(values[LIST_SEARCH_PATH]),
-		.spellings_hash = nulls[LIST_SPELLINGS_OF] ? 0 : DatumGetUInt64(values[LIST_SPELLINGS_OF])
+		.repaired_rows = DatumGetInt64(values[LIST_HEALED])
 	};
+	if (!nulls[LIST_WARNING])
+		mirror->warning = TextDatumGetCString(values[LIST_WARNING]);
+	if (!nulls[LIST_ERROR])
+		mirror->error = TextDatumGetCString(values[LIST_ERROR]);
+	if (!nulls[LIST_SEARCH_PATH])
+		mirror->search_path = TextDatumGetCString(values[LIST_SEARCH_PATH]);
+	if (!nulls[LIST_SPELLINGS_OF])
+		mirror->spellings_hash = DatumGetUInt64(values[LIST_SPELLINGS_OF]);
 	return mirror;
 }
 
@@ -196,8 +201,11 @@ htable_read_all_mirrors(void)
 HtableMirror *
 htable_mirror_find(Oid local)
 {
-	List	   *found = OidIsValid(local) ? read_mirror_list(local) : NIL;
+	List	   *found;
 
+	if (!OidIsValid(local))
+		return NULL;
+	found = read_mirror_list(local);
 	return found != NIL ? linitial(found) : NULL;
 }
 

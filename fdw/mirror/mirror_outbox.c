@@ -94,8 +94,9 @@ htable_monotonic_clock_us(void)
 static Relation
 open_outbox_if_table_mirrored(const char *table_name)
 {
-	return htable_schedule_has_table(table_name) ?
-		htable_open_extension_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock) : NULL;
+	if (!htable_schedule_has_table(table_name))
+		return NULL;
+	return htable_open_extension_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock);
 }
 
 /*
@@ -151,6 +152,17 @@ collect_written_key(void *state, rc_bytes key, bool is_known)
 	collector->has_unknown |= !is_known;
 }
 
+/* Returns the time by which HBase has acknowledged the writes of all collected keys. */
+static int64
+acknowledgement_time(const WrittenKeyCollector *collector)
+{
+	if (collector->in_bulk)
+		return BULK_LOAD_PSEUDO_ACK_TIME;
+	if (collector->has_unknown)
+		return PG_INT64_MAX;
+	return htable_monotonic_clock_us();
+}
+
 static void
 flush_collected_keys_to_outbox(void *state, bool all)
 {
@@ -160,9 +172,7 @@ flush_collected_keys_to_outbox(void *state, bool all)
 		(!all && collector->nkeys < OUTBOX_ENTRY_MAX_KEYS && collector->keys.len < OUTBOX_ENTRY_MAX_BYTES))
 		return;
 	insert_outbox_entry(collector->table_name, (rc_bytes) {(const uint8_t *) collector->keys.data, collector->keys.len},
-						collector->nkeys,
-						collector->in_bulk ? BULK_LOAD_PSEUDO_ACK_TIME : collector->has_unknown ? PG_INT64_MAX :
-						htable_monotonic_clock_us());
+						collector->nkeys, acknowledgement_time(collector));
 	resetStringInfo(&collector->keys);
 	collector->nkeys = 0;
 	collector->has_unknown = false;

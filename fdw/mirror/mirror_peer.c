@@ -69,10 +69,11 @@ send_peer_command_to_master(rc_admin *admin, rc_bytes name, void *request, rc_er
 		return rc_admin_list_peers(admin, &check->peers, err);
 	if (command == PEER_WRITE_ZNODES || command == PEER_DELETE_ZNODES)
 		return rc_admin_update_peer_znodes(admin, &check->peer, command == PEER_WRITE_ZNODES, err);
-	return rc_admin_change_peer(admin,
-								command == PEER_ADD ? RC_PEER_ADD :
-								command == PEER_UPDATE ? RC_PEER_UPDATE : RC_PEER_REMOVE,
-								&check->peer, err);
+	if (command == PEER_ADD)
+		return rc_admin_change_peer(admin, RC_PEER_ADD, &check->peer, err);
+	if (command == PEER_UPDATE)
+		return rc_admin_change_peer(admin, RC_PEER_UPDATE, &check->peer, err);
+	return rc_admin_change_peer(admin, RC_PEER_REMOVE, &check->peer, err);
 }
 
 /* Returns true if the master answers, and does not list our peer. */
@@ -189,7 +190,9 @@ add_family_to_replicate(PeerCheck *check, HtableMirror *mirror, rc_feed wanted, 
 	{
 		feed = palloc(sizeof(ReplicatedFamily));
 		*feed = (ReplicatedFamily) {wanted, scoped, NIL};
-		feed->feed.mark = scoped && check->view.fits ? rc_peers_mark_of_feed(check->peers, &check->peer, &wanted) : 0;
+		feed->feed.mark = 0;
+		if (scoped && check->view.fits)
+			feed->feed.mark = rc_peers_mark_of_feed(check->peers, &check->peer, &wanted);
 		check->feeds = list_insert_nth(check->feeds, insert_at, feed);
 	}
 	feed->mirrors = lappend(feed->mirrors, mirror);
@@ -202,9 +205,10 @@ static void
 replicate_family_if_safe(PeerCheck *check, HtableMirror *mirror, const rc_family_desc *family)
 {
 	rc_feed		feed = {mirror->table_name, family->name, 0};
-	const char *other = family_has_replication_scope(family) || mirror->forced ?
-		NULL : rc_peers_find_non_sink_peer_of_feed(check->peers, &feed);
+	const char *other = NULL;
 
+	if (!family_has_replication_scope(family) && !mirror->forced)
+		other = rc_peers_find_non_sink_peer_of_feed(check->peers, &feed);
 	if (other == NULL)
 	{
 		add_family_to_replicate(check, mirror, feed, family_has_replication_scope(family));
@@ -271,9 +275,9 @@ replicate_families_of_mirror(PeerCheck *check, HtableMirror *mirror)
 		htable_raise(check->connection, mirror->table_name, &err);
 	if (desc == NULL)
 	{
-		mirror->warning = htable_host_text(psprintf("HBase table \"%s\" %s", mirror->table_name,
-													err.status == RC_TABLE_MISSING ? "does not exist" :
-													"may not be described"));
+		const char *problem = err.status == RC_TABLE_MISSING ? "does not exist" : "may not be described";
+
+		mirror->warning = htable_host_text(psprintf("HBase table \"%s\" %s", mirror->table_name, problem));
 		return;
 	}
 	for (size_t i = 0; i < desc->nfamilies; i++)
@@ -355,12 +359,10 @@ connect_as_first_permitted_role(PeerCheck *check, const HtableMirror *mirror, Li
 static void
 compare_peer_with_mirrors(PeerCheck *check, List *mirrors)
 {
-	ListCell   *lc;
-
 	htable_at_reset(CurrentMemoryContext, free_peers, check->peers);
 	check->view = rc_peers_compare_with_desired(check->peers, &check->peer);
-	foreach(lc, mirrors)
-		replicate_families_of_mirror(check, lfirst(lc));
+	foreach_ptr(HtableMirror, mirror, mirrors)
+		replicate_families_of_mirror(check, mirror);
 }
 
 /* ---- other servers ---- */
@@ -441,6 +443,14 @@ abandoned_peers_warning(const PeerCheck *check)
 
 /* ---- repairing the peer ---- */
 
+static bool
+is_loopback_address(const struct addrinfo *address)
+{
+	if (address->ai_family == AF_INET)
+		return ntohl(((struct sockaddr_in *) address->ai_addr)->sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+	return IN6_IS_ADDR_LOOPBACK(&((struct sockaddr_in6 *) address->ai_addr)->sin6_addr);
+}
+
 /* Returns true if `host` resolves to an address of this machine; with `loopback`, only to a loopback address. */
 static bool
 is_local_host(const char *host, bool loopback)
@@ -455,9 +465,7 @@ is_local_host(const char *host, bool loopback)
 	{
 		int			fd = loopback ? -1 : socket(a->ai_family, SOCK_STREAM, 0);
 
-		here = a->ai_family == AF_INET ?
-			ntohl(((struct sockaddr_in *) a->ai_addr)->sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET :
-			IN6_IS_ADDR_LOOPBACK(&((struct sockaddr_in6 *) a->ai_addr)->sin6_addr);
+		here = is_loopback_address(a);
 		if (fd < 0)
 			continue;
 		here = here || bind(fd, a->ai_addr, a->ai_addrlen) == 0;
@@ -489,6 +497,12 @@ check_sink_is_reachable(const PeerCheck *check)
 				 errdetail("The setting \"htable_fdw.mirror_address\" is a loopback address.")));
 }
 
+static bool
+names_same_cluster(const HtableServerOptions *a, const HtableServerOptions *b)
+{
+	return strcmp(a->quorum, b->quorum) == 0 && strcmp(a->znode_parent, b->znode_parent) == 0;
+}
+
 /*
  * Writes HTABLE_PEER_FILE, which must precede adding the peer.  If the file names another peer, or a cluster
  * that the foreign server pointed to earlier, that old peer is removed first.
@@ -500,9 +514,7 @@ record_peer_in_file(PeerCheck *check)
 	const HtablePeerRecord *before = htable_peer_file_read();
 
 	if (before != NULL && (strcmp(before->id, record.id) != 0 ||
-						   (!check->view.exists && (strcmp(before->options.quorum, record.options.quorum) != 0 ||
-												strcmp(before->options.znode_parent,
-													   record.options.znode_parent) != 0))))
+						   (!check->view.exists && !names_same_cluster(&before->options, &record.options))))
 	{
 		const char *failure = htable_peer_remove();
 

@@ -105,10 +105,13 @@ htable_queue_add(const rc_changes *changes, int n)
 static HtableKeyedScan
 begin_queue_scan(const char *table_name, XLogRecPtr after, bool later_tables)
 {
+	Datum		name = CStringGetTextDatum(table_name);
 	ScanKeyData keys[2];
 
-	ScanKeyInit(&keys[0], QUEUE_TABLE_NAME + 1, later_tables ? BTGreaterStrategyNumber : BTEqualStrategyNumber,
-				later_tables ? F_BYTEAGT : F_BYTEAEQ, CStringGetTextDatum(table_name));
+	if (later_tables)
+		ScanKeyInit(&keys[0], QUEUE_TABLE_NAME + 1, BTGreaterStrategyNumber, F_BYTEAGT, name);
+	else
+		ScanKeyInit(&keys[0], QUEUE_TABLE_NAME + 1, BTEqualStrategyNumber, F_BYTEAEQ, name);
 	ScanKeyInit(&keys[1], QUEUE_ID + 1, BTGreaterStrategyNumber, F_PG_LSN_GT, LSNGetDatum(after));
 	return htable_keyed_scan_begin_with_keys(open_queue_table(AccessShareLock), keys);
 }
@@ -191,10 +194,11 @@ XLogRecPtr
 htable_queue_last_entry_id(const HtableMirror *mirror)
 {
 	HtableKeyedScan scan = begin_queue_scan(mirror->table_name, mirror->applied, false);
-	XLogRecPtr	end;
+	XLogRecPtr	end = mirror->applied;
 
 	scan.direction = BackwardScanDirection;
-	end = htable_keyed_scan_next(&scan) ? DatumGetLSN(scan.values[QUEUE_ID]) : mirror->applied;
+	if (htable_keyed_scan_next(&scan))
+		end = DatumGetLSN(scan.values[QUEUE_ID]);
 	end_queue_scan(&scan);
 	return end;
 }

@@ -28,8 +28,9 @@ htable_mirror_full_key_range(const HtableMirrorRel *mrel)
 HtableRangeSet *
 htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key)
 {
-	return htable_ranges_keys(key.len > 0 ? htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GT, key)) :
-							  ranges);
+	if (key.len > 0)
+		ranges = htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GT, key));
+	return htable_ranges_keys(ranges);
 }
 
 void
@@ -51,8 +52,10 @@ make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth
 	HtableMirrorReader *reader = palloc0(sizeof(HtableMirrorReader));
 
 	reader->mrel = mrel;
-	reader->attnos = depth == HTABLE_READ_ROWS ? mrel->attnos :
-		list_truncate(list_copy(mrel->attnos), mrel->keys->natts);
+	if (depth == HTABLE_READ_ROWS)
+		reader->attnos = mrel->attnos;
+	else
+		reader->attnos = list_truncate(list_copy(mrel->attnos), mrel->keys->natts);
 	reader->decoder = htable_unplanned_decoder(mapping, reader->attnos);
 	reader->slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(mrel->foreign)), &TTSOpsVirtual);
 	reader->values = palloc(sizeof(Datum) * mrel->columns->natts);
@@ -120,9 +123,12 @@ htable_reader_next(HtableMirrorReader *reader)
 bool
 htable_reader_decode(HtableMirrorReader *reader, const rc_row *row)
 {
-	bool		good = row->ncells > 0 ? htable_decode_row(reader->decoder, row, reader->slot) :
-		htable_decode_key(reader->decoder, row->key, reader->slot);
+	bool		good;
 
+	if (row->ncells > 0)
+		good = htable_decode_row(reader->decoder, row, reader->slot);
+	else
+		good = htable_decode_key(reader->decoder, row->key, reader->slot);
 	foreach_int(attno, reader->attnos)
 	{
 		reader->values[foreach_current_index(attno)] = reader->slot->tts_values[attno - 1];

@@ -90,12 +90,15 @@ parse_into_field(void *field, FieldKind kind, char *value)
 static bool
 record_has_required_fields(const HtablePeerRecord *record)
 {
-	const HtableServerOptions *o = &record->options;
+	const HtableServerOptions *options = &record->options;
+	bool		has_cluster = options->server_name != NULL && options->quorum != NULL && options->znode_parent != NULL;
+	bool		has_valid_numbers = options->protection <= RC_PROTECTION_PRIVACY && options->fetch_bytes > 0;
 
-	return record->id != NULL && o->server_name != NULL && o->quorum != NULL && o->znode_parent != NULL &&
-		o->protection <= RC_PROTECTION_PRIVACY && o->fetch_bytes > 0 &&
-		(o->auth == HTABLE_AUTH_KERBEROS ? o->keytab != NULL && o->principal != NULL && o->service_principal != NULL :
-		 o->user != NULL);
+	if (record->id == NULL || !has_cluster || !has_valid_numbers)
+		return false;
+	if (options->auth == HTABLE_AUTH_KERBEROS)
+		return options->keytab != NULL && options->principal != NULL && options->service_principal != NULL;
+	return options->user != NULL;
 }
 
 HtablePeerRecord *
@@ -135,7 +138,9 @@ format_field(const void *field, FieldKind kind)
 		return *(char *const *) field;
 	if (kind == FIELD_SIZE)
 		return psprintf("%zu", *(const Size *) field);
-	return psprintf("%d", kind == FIELD_INT ? *(const int *) field : *(const bool *) field);
+	if (kind == FIELD_INT)
+		return psprintf("%d", *(const int *) field);
+	return psprintf("%d", *(const bool *) field);
 }
 
 static char *

@@ -45,9 +45,14 @@ const rc_region_view *
 htable_regions_find_by_key(const HtableRegions *regions, rc_bytes key)
 {
 	int			begun = HTABLE_COUNT_BELOW(regions->regions, regions->n, rc_region_view, start, key, true);
-	const rc_region_view *found = begun > 0 ? &regions->regions[begun - 1] : NULL;
+	const rc_region_view *found;
 
-	return found != NULL && (found->end.len == 0 || htable_bytes_compare(key, found->end) < 0) ? found : NULL;
+	if (begun <= 0)
+		return NULL;
+	found = &regions->regions[begun - 1];
+	if (found->end.len > 0 && htable_bytes_compare(key, found->end) >= 0)
+		return NULL;
+	return found;
 }
 
 /* A region's name is "table,start,id.encoded.". */

@@ -131,8 +131,9 @@ htable_mirror_rel_partitions(const HtableMirrorRel *mrel)
 	Relation	local = mrel->local;
 	Oid			relid = RelationGetRelid(local);
 
-	return local->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? find_all_inheritors(relid, AccessShareLock, NULL) :
-		list_make1_oid(relid);
+	if (local->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+		return find_all_inheritors(relid, AccessShareLock, NULL);
+	return list_make1_oid(relid);
 }
 
 static void
@@ -146,13 +147,16 @@ check_local_table_is_permanent(const HtableMirrorRel *mrel)
 		bool		is_table = (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE) &&
 			!IsCatalogRelationOid(relid);
 
-		if (!is_table || get_rel_persistence(relid) != RELPERSISTENCE_PERMANENT)
+		if (!is_table)
 			ereport(ERROR,
-					(errcode(is_table ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WRONG_OBJECT_TYPE),
+					(errcode(ERRCODE_WRONG_OBJECT_TYPE),
 					 errmsg("\"%s\" cannot be a mirror", get_rel_name(relid)),
-					 is_table ?
-					 errdetail("A temporary or unlogged table loses its rows, and HBase sends no change twice.")
-					 : errdetail("It is not an ordinary local table.")));
+					 errdetail("It is not an ordinary local table.")));
+		if (get_rel_persistence(relid) != RELPERSISTENCE_PERMANENT)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("\"%s\" cannot be a mirror", get_rel_name(relid)),
+					 errdetail("A temporary or unlogged table loses its rows, and HBase sends no change twice.")));
 	}
 }
 
@@ -216,7 +220,10 @@ match_foreign_and_local_columns(HtableMirrorRel *mrel)
 
 		if (local == NULL)
 			continue;
-		key_index = column->kind == HTABLE_COLUMN_KEY ? nkeys++ : list_length(attnos);
+		if (column->kind == HTABLE_COLUMN_KEY)
+			key_index = nkeys++;
+		else
+			key_index = list_length(attnos);
 		mrel->attnos = list_insert_nth_int(mrel->attnos, key_index, column->attnum);
 		attnos = list_insert_nth_int(attnos, key_index, local->attnum);
 		mirrored_columns = bms_add_member(mirrored_columns, local->attnum);
@@ -346,7 +353,8 @@ htable_mirror_key_join_sql(const HtableMirrorRel *mrel)
 	initStringInfo(&out);
 	for (int i = 0; i < mrel->keys->natts; i++)
 	{
-		appendStringInfoString(&out, i > 0 ? " AND " : "");
+		if (i > 0)
+			appendStringInfoString(&out, " AND ");
 		generate_operator_clause(&out, psprintf("l.%s", key[i].name), key[i].type, key[i].equals,
 								 psprintf("h.%s", key[i].name), key[i].type);
 	}
@@ -383,10 +391,11 @@ htable_row_keys_decode_uniquely(const HtableMirrorRel *mrel)
 	for (int i = 0; i < mrel->mapping->nkeys; i++)
 	{
 		const HtableKeyPart *part = &mrel->mapping->keys[i];
+		bool		is_always_terminated = part->end == HTABLE_PART_TERMINATED && !part->last && !part->cuts;
+		bool		has_unique_end = part->end == HTABLE_PART_REST || part->end == HTABLE_PART_WIDTH ||
+			is_always_terminated;
 
-		if (!part->column->codec->canonical || part->column->codec->rough ||
-			!(part->end == HTABLE_PART_REST || part->end == HTABLE_PART_WIDTH ||
-			  (part->end == HTABLE_PART_TERMINATED && !part->last && !part->cuts)))
+		if (!part->column->codec->canonical || part->column->codec->rough || !has_unique_end)
 			return false;
 	}
 	return htable_enable_mirror_direct_delete && htable_key_equality_is_binary(mrel);

@@ -67,8 +67,8 @@ read_rows_of_equivalent_keys(const HtableMirrorRel *mrel, const List *deletes)
 	keys = palloc(sizeof(rc_bytes) * n);
 	n = 0;
 	foreach_ptr(TentativeDelete, delete, deletes)
-		foreach_ptr(rc_bytes, bytes, delete->keys)
-			keys[n++] = *bytes;
+		foreach_ptr(rc_bytes, key, delete->keys)
+			keys[n++] = *key;
 	return htable_mirror_read_rows_by_key(mrel, keys, htable_mirror_sort_keys(keys, n), HTABLE_READ_ROWS);
 }
 
@@ -79,14 +79,12 @@ cancel_delete_if_row_may_exist(const HtableMirrorRel *mrel, const TentativeDelet
 	bool		exists = false;
 	bool		is_known = true;
 
-	foreach_ptr(rc_bytes, bytes, pending->keys)
+	foreach_ptr(rc_bytes, key, pending->keys)
 	{
-		rc_bytes	key = *bytes;
-
-		if (htable_batch_find_row(batch, key) != NULL)
+		if (htable_batch_find_row(batch, *key) != NULL)
 			exists = true;
-		else if (htable_batch_read_reached_key(batch, key))
-			htable_noncanonical_keys_remove(mrel, pending->stored, key);
+		else if (htable_batch_read_reached_key(batch, *key))
+			htable_noncanonical_keys_remove(mrel, pending->stored, *key);
 		else
 			is_known = false;
 	}
@@ -103,14 +101,15 @@ static List *
 add_rows_of_equivalent_keys(const HtableMirrorRel *mrel, List *rows, List **unresolved)
 {
 	List	   *gone = NIL;
-	List	   *deletes;
+	List	   *deletes = NIL;
 	HtableRowBatch others;
 	ListCell   *lc;
 
 	foreach_ptr(HtableMirrorRow, row, rows)
 		if (!row->exists && row->tuple != NULL)
 			gone = lappend(gone, row);
-	deletes = gone != NIL ? find_deletes_with_equivalent_keys(mrel, gone) : NIL;
+	if (gone != NIL)
+		deletes = find_deletes_with_equivalent_keys(mrel, gone);
 	htable_noncanonical_keys_update(mrel, rows);
 	if (deletes == NIL)
 		return rows;
@@ -235,12 +234,16 @@ htable_mirror_reread_and_apply(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 		int			asked = Min(batch_size, n);
 		HtableRowBatch batch = htable_mirror_read_rows_by_key(mrel, keys, asked, HTABLE_READ_ROWS);
 		bool		timed_out = batch.failure != NULL && batch.failure->status == RC_OPERATION_TIMEOUT;
+		bool		was_refused = batch.failure != NULL && !timed_out;
 		List	   *unresolved;
 		int			done = apply_keys_covered_by_batch(mrel, keys, asked, &batch, &unresolved);
 
-		if (batch.failure != NULL && !timed_out && asked - done == 1)
+		if (was_refused && asked - done == 1)
 			record_unreadable_row_as_failed(mrel, keys[done++], batch.failure);
-		batch_size = batch.failure != NULL && !timed_out ? Max((asked - done) / 2, 1) : Min(batch_size * 2, n);
+		if (was_refused)
+			batch_size = Max((asked - done) / 2, 1);
+		else
+			batch_size = Min(batch_size * 2, n);
 		keys += done;
 		n -= done;
 		MemoryContextSwitchTo(caller);

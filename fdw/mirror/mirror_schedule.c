@@ -191,8 +191,11 @@ htable_schedule_has_table(const char *table_name)
 
 	LWLockAcquire(schedule->lock, LW_SHARED);
 	is_complete = schedule->is_complete;
-	for (int i = 0; i < schedule->nslots && !found && schedule->database == MyDatabaseId; i++)
-		found = slot_mirrors_table(&schedule->slots[i], hash);
+	if (schedule->database == MyDatabaseId)
+	{
+		for (int i = 0; i < schedule->nslots && !found; i++)
+			found = slot_mirrors_table(&schedule->slots[i], hash);
+	}
 	LWLockRelease(schedule->lock);
 	return found || (!is_complete && htable_peer_file_exists() && htable_is_mirror_database());
 }
@@ -322,11 +325,11 @@ htable_start_apply_worker_if_needed(void)
 	if (starts)
 		schedule->start_after = now + WORKER_START_RETRY_MS * US_PER_MS;
 	LWLockRelease(schedule->lock);
-	if (starts)
-		htable_mirror_problem_set(HTABLE_TROUBLE_POOL, htable_worker_start_apply() ? NULL :
+	if (starts && !htable_worker_start_apply())
+		htable_mirror_problem_set(HTABLE_TROUBLE_POOL,
 								  "mirrors may delay each other, since \"max_worker_processes\" leaves no room for an "
 								  "apply worker");
-	else if (idle > 0)
+	else if (starts || idle > 0)
 		htable_mirror_problem_set(HTABLE_TROUBLE_POOL, NULL);
 	return pause;
 }
@@ -395,19 +398,20 @@ htable_schedule_claim_due_mirror(HtableMirrorJobState *progress, long *pause)
 	TimestampTz now = GetCurrentTimestamp();
 	Oid			local = InvalidOid;
 	MirrorSlot *first;
+	int64		delay_us = 0;
 	int			idle_before;
-	int			before;
 
 	Assert(my_slot == NULL);
 	register_pool_exit_callback();
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	first = earliest_due_unclaimed_mirror();
-	before = count_workers_numbered_below(Max(my_number, 0), &idle_before);
+	if (count_workers_numbered_below(Max(my_number, 0), &idle_before) > 0)
+		delay_us = EXTRA_WORKER_CLAIM_DELAY_MS * US_PER_MS;
 	*pause = MAX_WORKER_SLEEP_MS;
 	if (first != NULL && idle_before > 0)
 		wake_first_idle_worker();
-	else if (first != NULL && first->due + (before > 0 ? EXTRA_WORKER_CLAIM_DELAY_MS * US_PER_MS : 0) > now)
-		*pause = ms_until(first->due + (before > 0 ? EXTRA_WORKER_CLAIM_DELAY_MS * US_PER_MS : 0), now);
+	else if (first != NULL && first->due + delay_us > now)
+		*pause = ms_until(first->due + delay_us, now);
 	else if (first != NULL)
 	{
 		my_slot = first;

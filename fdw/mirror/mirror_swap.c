@@ -62,7 +62,9 @@ columns_of_unique_constraints(Relation part, SwapConstraints *rules)
 static void
 collect_trigger_restrictions(Relation part, SwapConstraints *rules)
 {
-	for (int i = 0; part->trigdesc != NULL && i < part->trigdesc->numtriggers; i++)
+	if (part->trigdesc == NULL)
+		return;
+	for (int i = 0; i < part->trigdesc->numtriggers; i++)
 	{
 		const Trigger *trigger = &part->trigdesc->triggers[i];
 		bool		is_referred_to = RI_FKey_trigger_type(trigger->tgfoid) == RI_TRIGGER_PK;
@@ -253,9 +255,9 @@ find_rows_that_cannot_swap(HTAB *values, SwapRow *swappers, int n)
 		if (swappers[i].obtainable == 0)
 			stuck = lappend(stuck, &swappers[i]);
 	for (int i = 0; i < list_length(stuck); i++)
-		foreach_ptr(UniqueValue, item, ((SwapRow *) list_nth(stuck, i))->old_values)
-			if (--item->holders == 0)
-				stuck = adjust_obtainable_value_counts(item, -1, stuck);
+		foreach_ptr(UniqueValue, value, ((SwapRow *) list_nth(stuck, i))->old_values)
+			if (--value->holders == 0)
+				stuck = adjust_obtainable_value_counts(value, -1, stuck);
 }
 
 List *

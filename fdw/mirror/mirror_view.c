@@ -108,9 +108,10 @@ mirror_processed_since_gap_check(const MirrorStatus *status)
 {
 	const HtableMirror *latest = htable_mirror_find(status->mirror->local);
 
-	return !status->has_workers || latest == NULL ||
-		(Max(status->scheduled.progress.checked_at, latest->compared_at) >= htable_worker_last_gap_check_time() &&
-		 (status->mirror->comparing || !latest->comparing));
+	if (!status->has_workers || latest == NULL)
+		return true;
+	return Max(status->scheduled.progress.checked_at, latest->compared_at) >= htable_worker_last_gap_check_time() &&
+		(status->mirror->comparing || !latest->comparing);
 }
 
 static const char *
@@ -170,9 +171,11 @@ htable_mirror_warn_if_incomplete(const HtableMirror *mirror)
 		(get_rel_relkind(mirror->foreign) == RELKIND_FOREIGN_TABLE &&
 		 htable_pending_find(GetForeignServerIdByRelId(mirror->foreign), mirror->table_name) != NULL);
 	MirrorStatus status = gather_mirror_status(mirror);
+	bool		has_unfinished_work = status.failures != NIL || status.oldest != DT_NOEND || mirror->error != NULL ||
+		mirror->comparing;
 
-	if (status.failures != NIL || status.oldest != DT_NOEND || mirror->error != NULL || mirror->comparing ||
-		!changes_can_reach_mirror(&status) || !mirror_processed_since_gap_check(&status) || has_own_writes)
+	if (has_unfinished_work || !changes_can_reach_mirror(&status) || !mirror_processed_since_gap_check(&status) ||
+		has_own_writes)
 		ereport(WARNING,
 				(errmsg("mirror \"%s\" %s", get_rel_name(mirror->local),
 						status.failures != NIL ? "ends with failed rows" : "may end with waiting changes"),
@@ -205,8 +208,11 @@ format_mirror_warnings(const MirrorStatus *status)
 		append_line(&out, psprintf("HBase keeps its logs, since no receiver runs, "
 								   "unless this server is a copy and its original serves peer \"%s\".",
 								   mirror->peer));
-	for (int trouble = 0; trouble < HTABLE_TROUBLE_COUNT && htable_is_mirror_database(); trouble++)
-		append_line(&out, htable_mirror_problem_get(trouble));
+	if (htable_is_mirror_database())
+	{
+		for (int trouble = 0; trouble < HTABLE_TROUBLE_COUNT; trouble++)
+			append_line(&out, htable_mirror_problem_get(trouble));
+	}
 	append_line(&out, mirror->warning);
 	append_line(&out, htable_queue_lag_warning(mirror));
 	/* An idle region server normally sleeps before it reads its WAL, so warn of unread WAL only after a while. */
@@ -229,7 +235,9 @@ latest_error_of_mirror(const MirrorStatus *status)
 	foreach_ptr(HtableFailedRow, row, status->failures)
 		if (last == NULL || row->failed_at > last->failed_at)
 			last = row;
-	return status->mirror->error != NULL || last == NULL ? status->mirror->error : last->error;
+	if (status->mirror->error != NULL || last == NULL)
+		return status->mirror->error;
+	return last->error;
 }
 
 static void

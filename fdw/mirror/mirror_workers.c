@@ -246,10 +246,12 @@ htable_worker_wake(HtableWorker worker)
 void
 htable_worker_start(HtableWorker worker)
 {
-	BackgroundWorker description = worker == HTABLE_FOLLOWER ?
-		make_bgworker_definition("follower", WORKER_RESTART_DELAY_SECS) :
-		make_bgworker_definition("receiver", BGW_NEVER_RESTART);
+	BackgroundWorker description;
 
+	if (worker == HTABLE_FOLLOWER)
+		description = make_bgworker_definition("follower", WORKER_RESTART_DELAY_SECS);
+	else
+		description = make_bgworker_definition("receiver", BGW_NEVER_RESTART);
 	if (!htable_worker_wake(worker) && !RegisterDynamicBackgroundWorker(&description, NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),

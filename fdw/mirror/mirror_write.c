@@ -78,8 +78,11 @@ find_update_of_trigger_columns(const LocalTableWriter *writer)
 	{
 		Relation	part = relation_open(part_oid, RowExclusiveLock);
 
-		for (int i = 0; part->trigdesc != NULL && i < part->trigdesc->numtriggers; i++)
-			watched = add_update_of_trigger_columns(writer, watched, part, &part->trigdesc->triggers[i]);
+		if (part->trigdesc != NULL)
+		{
+			for (int i = 0; i < part->trigdesc->numtriggers; i++)
+				watched = add_update_of_trigger_columns(writer, watched, part, &part->trigdesc->triggers[i]);
+		}
 		relation_close(part, NoLock);
 	}
 	return watched;
@@ -152,20 +155,18 @@ columns_to_set(const LocalTableWriter *writer, HeapTuple tuple, TupleDesc desc)
 static List *
 add_row_to_column_set_group(List *groups, Bitmapset *set, HtableMirrorRow *row)
 {
-	SameColumnsRowGroup   *group;
-	ListCell   *lc;
+	SameColumnsRowGroup *added;
 
-	foreach(lc, groups)
+	foreach_ptr(SameColumnsRowGroup, group, groups)
 	{
-		group = lfirst(lc);
 		if (!bms_equal(group->set, set))
 			continue;
 		group->rows = lappend(group->rows, row);
 		return groups;
 	}
-	group = palloc(sizeof(SameColumnsRowGroup));
-	*group = (SameColumnsRowGroup) {set, list_make1(row)};
-	return lappend(groups, group);
+	added = palloc(sizeof(SameColumnsRowGroup));
+	*added = (SameColumnsRowGroup) {set, list_make1(row)};
+	return lappend(groups, added);
 }
 
 static int64
@@ -222,13 +223,18 @@ write_rows_splitting_on_error(const LocalTableWriter *writer, List *rows)
 	WriteAttempt attempt = {writer, rows};
 	int			n = list_length(rows);
 	int			size = (n + FAILED_STATEMENT_SPLIT_PARTS - 1) / FAILED_STATEMENT_SPLIT_PARTS;
-	ErrorData  *error = n > 0 ? htable_try_catching_row_error(write_rows_in_temp_context, &attempt) : NULL;
+	ErrorData  *error;
 	int64		changed = 0;
 
+	if (n == 0)
+		return 0;
+	error = htable_try_catching_row_error(write_rows_in_temp_context, &attempt);
 	if (n == 1)
 		((HtableMirrorRow *) linitial(rows))->error = error;
-	if (error == NULL || n == 1)
-		return error == NULL ? attempt.changed : 0;
+	if (error == NULL)
+		return attempt.changed;
+	if (n == 1)
+		return 0;
 	for (int from = 0; from < n; from += size)
 	{
 		List	   *part = NIL;
@@ -276,8 +282,15 @@ rows_with_error_kind(const List *rows, bool (*is_of_kind) (const ErrorData *erro
 
 	foreach_ptr(HtableMirrorRow, row, rows)
 	{
-		if (row->tuple != NULL &&
-			(is_of_kind == NULL ? row->error == NULL : row->error != NULL && is_of_kind(row->error)))
+		bool		matches;
+
+		if (row->tuple == NULL)
+			continue;
+		if (is_of_kind == NULL)
+			matches = row->error == NULL;
+		else
+			matches = row->error != NULL && is_of_kind(row->error);
+		if (matches)
 			found = lappend(found, row);
 	}
 	return found;
@@ -336,26 +349,27 @@ write_swapping_unique_values(const LocalTableWriter *writer, const List *rows, H
 	}
 	for (int tries = 0; tries < MAX_UNIQUE_SWAP_ATTEMPTS && list_length(attempt.rows) > 1; tries++)
 	{
-		List	   *written;
+		List	   *written = NIL;
 
 		if (htable_try_catching_row_error(try_swap_of_unique_values, &attempt) != NULL)
 		{
 			/* The error of a single statement does not identify the row that caused it. */
-			written = method == HTABLE_SWAP_AT_ONCE ?
-				htable_rows_swapping_unique_values(writer->mrel, attempt.rows) : NIL;
+			if (method == HTABLE_SWAP_AT_ONCE)
+				written = htable_rows_swapping_unique_values(writer->mrel, attempt.rows);
 			if (list_length(written) == list_length(attempt.rows))
 				break;
 		}
-		else
-			written = attempt.fits ? rows_with_error_kind(attempt.rows, NULL) : NIL;
+		else if (attempt.fits)
+			written = rows_with_error_kind(attempt.rows, NULL);
 		if (list_length(written) < list_length(attempt.rows))
 		{
 			/*
 			 * Drop at once all rows that need a value which another row cannot give up; otherwise each attempt would
 			 * drop only one.
 			 */
-			attempt.rows = tries == 1 && written != NIL ?
-				htable_rows_swapping_unique_values(writer->mrel, written) : written;
+			if (tries == 1 && written != NIL)
+				written = htable_rows_swapping_unique_values(writer->mrel, written);
+			attempt.rows = written;
 			continue;
 		}
 		foreach_ptr(HtableMirrorRow, row, written)
