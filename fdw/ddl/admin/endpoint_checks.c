@@ -95,7 +95,9 @@ probe_server_can_load_class(HtableConnection *connection, const char *table_name
 	if (strstr(err.message, "ClassNotFoundException") != NULL || strstr(err.message, "NoClassDefFoundError") != NULL)
 		raise_cannot_add_coprocessor(class, psprintf("Region server %s does not have the class.",
 													 htable_host_text(err.server)));
-	return makeString(strstr(err.message, "NoSuchMethodException") != NULL ? pstrdup(err.server) : "");
+	if (strstr(err.message, "NoSuchMethodException") == NULL)
+		return makeString("");
+	return makeString(pstrdup(err.server));
 }
 
 /* Probes the server of a region, whose name has the form "table,start key,id". */
@@ -104,12 +106,15 @@ probe_class_on_region_server(HtableConnection *connection, rc_bytes name, const 
 {
 	const uint8 *first = memchr(name.data, ',', name.len);
 	const uint8 *last = memrchr(name.data, ',', name.len);
+	rc_bytes	key;
 
 	if (first == last)
 		return makeString("");
-	return probe_server_can_load_class(connection, pnstrdup((const char *) name.data, first - name.data),
-									   last > first + 1 ? htable_bytes_copy((rc_bytes) {first + 1, last - first - 1}) :
-									   htable_bytes_view("", 1), class);
+	if (last > first + 1)
+		key = htable_bytes_copy((rc_bytes) {first + 1, last - first - 1});
+	else
+		key = htable_bytes_view("", 1);
+	return probe_server_can_load_class(connection, pnstrdup((const char *) name.data, first - name.data), key, class);
 }
 
 static List *

@@ -29,8 +29,9 @@ send_snapshot_request(rc_admin *admin, rc_bytes table, void *arg, rc_error *err)
 	const SnapshotRequest *request = arg;
 
 	htable_redo_worker_poll();
-	return table.len > 0 ? rc_admin_take_snapshot(admin, table, request->name, request->ttl, err) :
-		rc_admin_drop_snapshot(admin, request->name, err);
+	if (table.len > 0)
+		return rc_admin_take_snapshot(admin, table, request->name, request->ttl, err);
+	return rc_admin_drop_snapshot(admin, request->name, err);
 }
 
 rc_status
@@ -46,14 +47,16 @@ htable_raise_snapshot_failure(HtableConnection *connection, const char *table_na
 							  const rc_error *err)
 {
 	bool		of_snapshot = err->status == RC_SNAPSHOT_EXISTS || err->status == RC_SNAPSHOT_MISSING;
+	const char *subject = name;
 
 	if (err->status == RC_ACCESS_DENIED)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied by HBase for snapshot \"%s\"", name),
 				 errdetail_internal("%s", htable_host_text(err->message))));
-	htable_host_raise(err, htable_session_server_name(connection),
-					  of_snapshot || table_name == NULL ? name : table_name);
+	if (!of_snapshot && table_name != NULL)
+		subject = table_name;
+	htable_host_raise(err, htable_session_server_name(connection), subject);
 }
 
 /* A restored copy must not drop the snapshots that the original's backups need. */

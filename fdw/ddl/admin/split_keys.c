@@ -104,8 +104,11 @@ add_evenly_spaced_split_keys(int regions, const HtableMapping *mapping, ArrayBui
 			appendBinaryStringInfo(&key, (const char *) mapping->key_prefix.data, mapping->key_prefix.len);
 		if (buckets > 0)
 			appendStringInfoChar(&key, (char) (position >> 32));
-		for (uint32 fraction = regions > buckets ? (uint32) position : 0; fraction != 0; fraction <<= 8)
-			appendStringInfoChar(&key, (char) (fraction >> 24));
+		if (regions > buckets)
+		{
+			for (uint32 fraction = (uint32) position; fraction != 0; fraction <<= 8)
+				appendStringInfoChar(&key, (char) (fraction >> 24));
+		}
 		add_split_key(result, key.data, key.len);
 	}
 }
@@ -191,8 +194,10 @@ add_quantiles_as_split_keys(KeySample *sample, int regions, ArrayBuildState *res
 {
 	int64		last = 0;
 
+	if (sample->nkeys == 0)
+		return;
 	qsort(sample->keys, sample->nkeys, sizeof(rc_bytes), compare_keys_bytewise);
-	for (int i = 1; i < regions && sample->nkeys > 0; i++)
+	for (int i = 1; i < regions; i++)
 	{
 		int64		at = i * sample->nkeys / regions;
 
@@ -276,8 +281,9 @@ encode_raw_key(const KeyEncoder *encoder, StringInfo key)
 	if (is_null)
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("a row key must not be null")));
 	value = DatumGetByteaPP(datum);
-	data = encoder->is_text ? pg_server_to_any(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value), PG_UTF8) :
-		VARDATA_ANY(value);
+	data = VARDATA_ANY(value);
+	if (encoder->is_text)
+		data = pg_server_to_any(data, VARSIZE_ANY_EXHDR(value), PG_UTF8);
 	appendBinaryStringInfo(key, data, data == VARDATA_ANY(value) ? VARSIZE_ANY_EXHDR(value) : strlen(data));
 	if (key->len == 0 || key->len > PG_INT16_MAX)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
