@@ -81,13 +81,17 @@ htable_table_was_moved_to_hbase(Oid relid)
 const char *
 htable_migrate_refusal_hint(Oid relid, const char *unless_moved)
 {
+	const char *about_parent = "";
+
 	if (htable_is_copy_of_move(relid))
 		return "That table belongs to a concurrent move, which htable_move_abandon() gives up.";
-	return !htable_table_was_moved_to_hbase(relid) ? unless_moved :
-		psprintf("For any change, you can call htable_move_back(), repeat the statement, call htable_move() with a new "
-				 "table_name, commit, and drop the former HBase table. That locks the table, and needs room for it in "
-				 "PostgreSQL.%s", OidIsValid(htable_added_parent(relid)) ?
-				 " Begin with htable_remove_parent(), and end with htable_add_parent()." : "");
+	if (!htable_table_was_moved_to_hbase(relid))
+		return unless_moved;
+	if (OidIsValid(htable_added_parent(relid)))
+		about_parent = " Begin with htable_remove_parent(), and end with htable_add_parent().";
+	return psprintf("For any change, you can call htable_move_back(), repeat the statement, call htable_move() with a "
+					"new table_name, commit, and drop the former HBase table. That locks the table, and needs room "
+					"for it in PostgreSQL.%s", about_parent);
 }
 
 List *
@@ -120,7 +124,9 @@ htable_statement_sets_named_option(const AlterTableStmt *stmt, const char *names
 {
 	foreach_ptr(const AlterTableCmd, command, stmt->cmds)
 	{
-		foreach_node(DefElem, def, command->subtype == AT_GenericOptions ? (List *) command->def : NIL)
+		if (command->subtype != AT_GenericOptions)
+			continue;
+		foreach_node(DefElem, def, (List *) command->def)
 		{
 			if (htable_option_key_place(names, def->defname) >= 0)
 				return true;
@@ -274,13 +280,25 @@ void
 htable_migrate_set_option(Oid relid, AttrNumber attnum, const char *name, const char *value)
 {
 	ArrayBuildState *array = replace_option(table_or_column_options(relid, attnum), name, value);
-	Relation	catalog = table_open(attnum == 0 ? ForeignTableRelationId : AttributeRelationId, RowExclusiveLock);
-	int			column = attnum == 0 ? Anum_pg_foreign_table_ftoptions : Anum_pg_attribute_attfdwoptions;
-	HeapTuple	tuple = attnum == 0 ? SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)) :
-		SearchSysCacheCopyAttNum(relid, attnum);
 	bool		is_null = array == NULL;
-	Datum		options = is_null ? (Datum) 0 : makeArrayResult(array, CurrentMemoryContext);
+	Relation	catalog;
+	int			column;
+	HeapTuple	tuple;
+	Datum		options;
 
+	if (attnum == 0)
+	{
+		catalog = table_open(ForeignTableRelationId, RowExclusiveLock);
+		column = Anum_pg_foreign_table_ftoptions;
+		tuple = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
+	}
+	else
+	{
+		catalog = table_open(AttributeRelationId, RowExclusiveLock);
+		column = Anum_pg_attribute_attfdwoptions;
+		tuple = SearchSysCacheCopyAttNum(relid, attnum);
+	}
+	options = is_null ? (Datum) 0 : makeArrayResult(array, CurrentMemoryContext);
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for attribute %d of foreign table %u", attnum, relid);
 	tuple = heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &column, &options, &is_null);

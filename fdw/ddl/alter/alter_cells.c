@@ -63,7 +63,9 @@ prefix_with_default_family(Oid relid, const char *column)
 {
 	const char *family = htable_migrate_get_option(relid, 0, "family");
 
-	return strchr(column, ':') != NULL ? column : psprintf("%s:%s", family != NULL ? family : "", column);
+	if (strchr(column, ':') != NULL)
+		return column;
+	return psprintf("%s:%s", family != NULL ? family : "", column);
 }
 
 static CellSpec
@@ -77,7 +79,8 @@ parse_cell_spec(const char *column)
 		.is_map = has_prefix || colon[1] == '\0'
 	};
 
-	spec.qualifier.len -= has_prefix ? 1 : 0;
+	if (has_prefix)
+		spec.qualifier.len--;
 	return spec;
 }
 
@@ -96,10 +99,13 @@ cell_spec_of_column(Oid relid, const char *name, List *options)
 	if (column == NULL && column_is_in_key_option(relid, name))
 		return ":key";
 
+	if (column == NULL)
+		return prefix_with_default_family(relid, name_as_escaped_qualifier(name));
+
 	/* A plain qualifier is never a map, even if it ends with an asterisk. */
-	if (column != NULL && strchr(column, ':') == NULL)
+	if (strchr(column, ':') == NULL)
 		column = htable_declare_qualifier(htable_option_bytes(column));
-	return prefix_with_default_family(relid, column != NULL ? column : name_as_escaped_qualifier(name));
+	return prefix_with_default_family(relid, column);
 }
 
 /* Does the parsed `column` option `spec` name this cell, or a map that includes it? */
@@ -141,9 +147,11 @@ static void
 append_to_list_option(Oid relid, const char *option, const char *entry)
 {
 	const char *before = htable_migrate_get_option(relid, 0, option);
-	const char *escaped = escape_separator(entry, ',');
+	const char *value = escape_separator(entry, ',');
 
-	htable_migrate_set_option(relid, 0, option, before != NULL ? psprintf("%s,%s", before, escaped) : escaped);
+	if (before != NULL)
+		value = psprintf("%s,%s", before, value);
+	htable_migrate_set_option(relid, 0, option, value);
 }
 
 /*
@@ -153,11 +161,9 @@ append_to_list_option(Oid relid, const char *option, const char *entry)
 static bool
 any_cell_spec_covers_cell(Oid relid, List *specs, CellSpec cell)
 {
-	ListCell   *lc;
-
-	foreach(lc, specs)
+	foreach_ptr(const char, spec, specs)
 	{
-		if (cell_spec_covers_cell(parse_cell_spec(prefix_with_default_family(relid, lfirst(lc))), cell))
+		if (cell_spec_covers_cell(parse_cell_spec(prefix_with_default_family(relid, spec)), cell))
 			return true;
 	}
 	return false;
@@ -180,14 +186,13 @@ void
 htable_rename_column_in_key_option(Oid relid, const char *old_name, const char *new_name)
 {
 	StringInfoData key;
-	ListCell   *lc;
 
 	if (!column_is_in_key_option(relid, old_name))
 		return;
 	initStringInfo(&key);
-	foreach(lc, htable_option_key_names(htable_migrate_get_option(relid, 0, "key")))
+	foreach_ptr(const char, column, htable_option_key_names(htable_migrate_get_option(relid, 0, "key")))
 	{
-		const char *name = strcmp(lfirst(lc), old_name) == 0 ? new_name : lfirst(lc);
+		const char *name = strcmp(column, old_name) == 0 ? new_name : column;
 
 		if (name != NULL)
 			appendStringInfo(&key, "%s%s", key.len > 0 ? ", " : "", quote_identifier(name));
@@ -218,10 +223,10 @@ htable_keep_cell_after_rename(Oid relid, AttrNumber attnum, const char *old_name
 		record_former_column_name(relid, old_name, cell_spec_of_column(relid, old_name, options));
 	else if (strchr(cell, ':') == NULL)
 		htable_migrate_set_option(relid, attnum, "column", cell);
+	else if (family != NULL)
+		htable_migrate_set_option(relid, attnum, "column", psprintf("%s:%s", family, cell));
 	else
-		htable_migrate_set_option(relid, attnum, "column",
-								  family != NULL ? psprintf("%s:%s", family, cell) :
-								  name_as_escaped_qualifier(old_name));
+		htable_migrate_set_option(relid, attnum, "column", name_as_escaped_qualifier(old_name));
 }
 
 void
@@ -290,18 +295,17 @@ keep_dropped_family_declared(const HtableMigration *migration, const char *cell_
 	char	   *name = pnstrdup(cell_spec, strcspn(cell_spec, ":"));
 	const char *default_family = htable_migrate_get_option(relid, 0, "family");
 	rc_bytes	family = htable_option_bytes(name);
-	ListCell   *lc;
 
 	if (family.len == 0 || !table_has_shape_option(relid, "row"))
 		return;
-	foreach(lc, cell_specs_in_use(migration, 0))
+	foreach_ptr(const char, spec, cell_specs_in_use(migration, 0))
 	{
-		if (rc_bytes_equal(parse_cell_spec(lfirst(lc)).family, family))
+		if (rc_bytes_equal(parse_cell_spec(spec).family, family))
 			return;
 	}
-	foreach(lc, split_table_option_into_list(relid, "extra_families"))
+	foreach_ptr(const char, extra_family, split_table_option_into_list(relid, "extra_families"))
 	{
-		if (rc_bytes_equal(htable_option_bytes(lfirst(lc)), family))
+		if (rc_bytes_equal(htable_option_bytes(extra_family), family))
 			return;
 	}
 	if ((default_family != NULL && strcmp(default_family, name) == 0) || !hbase_table_lacks_family(migration, family))
@@ -359,16 +363,16 @@ make_random_unused_qualifier(const char *name)
 static void
 check_cell_not_in_map_column(const HtableMigration *migration, const char *name, List *specs, CellSpec cell)
 {
-	foreach_ptr(const char, item, specs)
+	foreach_ptr(const char, spec_text, specs)
 	{
-		CellSpec	spec = parse_cell_spec(item);
+		CellSpec	spec = parse_cell_spec(spec_text);
 
 		if (spec.is_map && cell_spec_covers_cell(spec, cell))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("column \"%s\" of foreign table \"%s\" would share its cell with a map",
 							name, RelationGetRelationName(migration->rel)),
-					 errdetail("Another column shows all cells of \"%s\".", item),
+					 errdetail("Another column shows all cells of \"%s\".", spec_text),
 					 errhint("Name a cell with OPTIONS (column 'family:qualifier'), "
 							 "or set the option \"family\" of the foreign table to another family.")));
 	}
@@ -425,11 +429,9 @@ htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum)
 static bool
 is_cell_of_single_column(List *specs, CellSpec cell)
 {
-	ListCell   *lc;
-
-	foreach(lc, specs)
+	foreach_ptr(const char, spec_text, specs)
 	{
-		CellSpec	spec = parse_cell_spec(lfirst(lc));
+		CellSpec	spec = parse_cell_spec(spec_text);
 
 		if (!spec.is_map && cell_spec_covers_cell(spec, cell))
 			return true;
@@ -492,11 +494,17 @@ htable_check_column_adds_no_rows(HtableMigration *migration, AttrNumber attnum)
 {
 	HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
 	HtableColumn *column = mapping != NULL ? htable_mapping_column(mapping, attnum) : NULL;
-	bool		of_versions = mapping != NULL && mapping->options->shape == HTABLE_SHAPE_VERSIONS;
+	bool		of_versions;
+	bool		adds_rows;
 
-	if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
-		(of_versions ? htable_migration_any_row_has_cell(migration, attnum) :
-		 htable_new_family_would_add_rows(migration, migration->before, mapping, column)))
+	if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
+		return;
+	of_versions = mapping->options->shape == HTABLE_SHAPE_VERSIONS;
+	if (of_versions)
+		adds_rows = htable_migration_any_row_has_cell(migration, attnum);
+	else
+		adds_rows = htable_new_family_would_add_rows(migration, migration->before, mapping, column);
+	if (adds_rows)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("column \"%s\" may add rows to foreign table \"%s\"", column->name, mapping->relname),
@@ -511,12 +519,17 @@ static bool
 has_unrecorded_dropped_columns(const HtableMigration *migration)
 {
 	int			unrecorded = 0;
-	ListCell   *lc;
 
 	for (int attnum = 1; attnum <= RelationGetNumberOfAttributes(migration->rel); attnum++)
-		unrecorded += htable_migration_attribute(migration, attnum)->attisdropped ? 1 : 0;
-	foreach(lc, split_table_option_into_list(RelationGetRelid(migration->rel), "former_columns"))
-		unrecorded -= strchr(lfirst(lc), ':') != NULL ? 1 : 0;
+	{
+		if (htable_migration_attribute(migration, attnum)->attisdropped)
+			unrecorded++;
+	}
+	foreach_ptr(const char, entry, split_table_option_into_list(RelationGetRelid(migration->rel), "former_columns"))
+	{
+		if (strchr(entry, ':') != NULL)
+			unrecorded--;
+	}
 	return unrecorded > 0;
 }
 
@@ -525,9 +538,12 @@ htable_migrate_check_cell_unused(HtableMigration *migration, AttrNumber attnum)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
+	if (compat_attribute_is_virtual(att))
+		return;
 	/* Columns that were dropped before htable_move have no cells in HBase. */
-	if (!compat_attribute_is_virtual(att) && !htable_table_was_moved_to_hbase(att->attrelid) &&
-		has_unrecorded_dropped_columns(migration) &&
+	if (htable_table_was_moved_to_hbase(att->attrelid))
+		return;
+	if (has_unrecorded_dropped_columns(migration) &&
 		htable_migrate_get_option(att->attrelid, attnum, "column") == NULL &&
 		htable_migration_any_row_has_cell(migration, attnum))
 		ereport(ERROR,

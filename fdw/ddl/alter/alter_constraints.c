@@ -99,21 +99,24 @@ htable_migrate_verify_constraints(HtableMigration *migration)
 	Relation	rel = migration->rel;
 	List	   *constraints = NIL;
 	const HtableConstraint *violated;
-	ListCell   *lc;
 
 	if (htable_dump_is_being_restored())
 		return;
-	foreach(lc, htable_constraints_list(rel))
+	foreach_ptr(HtableConstraint, constraint, htable_constraints_list(rel))
 	{
-		if (constraint_needs_verification(migration, lfirst(lc)))
-			constraints = lappend(constraints, lfirst(lc));
+		if (constraint_needs_verification(migration, constraint))
+			constraints = lappend(constraints, constraint);
 	}
 	if (constraints == NIL)
 		return;
 	if (migration->redeclares)
 	{
-		htable_migrate_notice_unverified(rel, ((HtableConstraint *) linitial(constraints))->name != NULL ?
-										 "its new check constraint" : "its new NOT NULL constraint");
+		const HtableConstraint *first = linitial(constraints);
+
+		if (first->name != NULL)
+			htable_migrate_notice_unverified(rel, "its new check constraint");
+		else
+			htable_migrate_notice_unverified(rel, "its new NOT NULL constraint");
 		return;
 	}
 	violated = find_violated_constraint(rel, htable_migration_mapping(migration), constraints);
@@ -161,9 +164,10 @@ verify_rows_in_partition_bound(List *tables, List *bound, Relation ancestor, Oid
 		Relation	rel = table_open(table_oid, AccessShareLock);
 		List	   *mapped = map_partition_varattnos(bound, 1, rel, ancestor);
 		HtableConstraint *constraint = htable_constraint_make(rel, linitial(mapped), NULL);
+		bool		is_known_to_hold = PartConstraintImpliedByRelConstraint(rel, mapped) ||
+			(is_default && is_known_to_lack_rows_of(table_oid, new_sibling));
 
-		if (!PartConstraintImpliedByRelConstraint(rel, mapped) &&
-			!(is_default && is_known_to_lack_rows_of(table_oid, new_sibling)) &&
+		if (!is_known_to_hold &&
 			find_violated_constraint(rel, htable_mapping_make(table_oid), list_make1(constraint)) != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_CHECK_VIOLATION),
@@ -227,6 +231,13 @@ was_moved_in_other_locale(Oid relid)
 					true, 0) == SPI_OK_SELECT && SPI_processed > 0;
 }
 
+static bool
+bound_depends_on_changed_locale(Oid relid)
+{
+	return OidIsValid(htable_migrate_find_partition_key(relid, partitioning_depends_on_locale)) &&
+		was_moved_in_other_locale(relid);
+}
+
 /*
  * Reports a partition bound that depends on OIDs or on the locale, which a restore may change.  A restore routes or
  * verifies local rows again, but the rows in HBase stay in their partition.
@@ -236,10 +247,7 @@ check_bound_survives_restore(Oid relid)
 {
 	bool		by_oid = OidIsValid(htable_migrate_find_partition_key(relid, htable_partitioning_depends_on_oids));
 
-	if (htable_dump_is_being_restored() &&
-		(by_oid ||
-		 (OidIsValid(htable_migrate_find_partition_key(relid, partitioning_depends_on_locale)) &&
-		  was_moved_in_other_locale(relid))))
+	if (htable_dump_is_being_restored() && (by_oid || bound_depends_on_changed_locale(relid)))
 		ereport(WARNING,
 				(errmsg("rows of foreign table \"%s\" may violate its partition bound in this database",
 						get_rel_name(relid)),

@@ -138,9 +138,10 @@ rename_in_predicate(char *predicate, const char *old_name, const char *new_name)
 
 	for (int at = -1; (at = bms_prev_member(locations, at)) >= 0;)
 	{
-		size_t		len = predicate[at] != '"' ? strlen(old_name) :
-			Max(strlen(quote_identifier(old_name)), strlen(old_name) + 2);
+		size_t		len = strlen(old_name);
 
+		if (predicate[at] == '"')
+			len = Max(strlen(quote_identifier(old_name)), len + 2);
 		predicate = psprintf("%.*s%s%s", at, predicate, quote_identifier(new_name),
 							 predicate + at + strnlen(predicate + at, len));
 	}
@@ -184,12 +185,16 @@ htable_index_uses_column(const HtableIndexDefinition *index, const char *name)
 {
 	bool		is_used = htable_list_has_name(index->included, name) ||
 		find_references(index->predicate, name) != NULL;
-	ListCell   *lc;
 
-	foreach(lc, index->columns)
-		is_used |= index->unbuilt != NULL ? find_references(lfirst(lc), name) != NULL : strcmp(lfirst(lc), name) == 0;
-	foreach(lc, index->elements)
-		is_used |= find_references(lfirst(lc), name) != NULL;
+	foreach_ptr(const char, column, index->columns)
+	{
+		if (index->unbuilt != NULL)
+			is_used |= find_references(column, name) != NULL;
+		else
+			is_used |= strcmp(column, name) == 0;
+	}
+	foreach_ptr(const char, element, index->elements)
+		is_used |= find_references(element, name) != NULL;
 	return is_used;
 }
 
@@ -224,8 +229,10 @@ htable_check_declared_writer(Oid relid, bool is_indexed)
 {
 	const char *name = htable_migrate_get_option(relid, 0, "table_name");
 
-	name = name != NULL ? htable_mapping_table_name(name) :
-		(const char *) htable_mapping_name(get_rel_name(relid)).data;
+	if (name != NULL)
+		name = htable_mapping_table_name(name);
+	else
+		name = (const char *) htable_mapping_name(get_rel_name(relid)).data;
 	htable_refuse_second_writer(relid, name);
 	if (is_indexed)
 		htable_exclude_other_writers(relid, name, false);
@@ -294,17 +301,20 @@ htable_refuse_rename_of_indexed_label(Oid relid, const char *column, const char 
 {
 	foreach_ptr(const HtableIndexDefinition, index, htable_load_index_definitions(relid))
 	{
-		ErrorData  *error = htable_list_has_name(index->inputs, column) ?
-			htable_attempt(compile_index, &(ComputedIndex) {relid, index}, true) : NULL;
+		ErrorData  *error;
 
-		if (error != NULL && error->sqlerrcode != ERRCODE_INVALID_TEXT_REPRESENTATION)
+		if (!htable_list_has_name(index->inputs, column))
+			continue;
+		error = htable_attempt(compile_index, &(ComputedIndex) {relid, index}, true);
+		if (error == NULL)
+			continue;
+		if (error->sqlerrcode != ERRCODE_INVALID_TEXT_REPRESENTATION)
 			ReThrowError(error);
-		if (error != NULL)
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot rename enum label \"%s\" because index \"%s\" of foreign table \"%s\" uses it",
-							label, index->name, get_rel_name(relid)),
-					 errhint("Drop the index, and create it again with the new label.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot rename enum label \"%s\" because index \"%s\" of foreign table \"%s\" uses it",
+						label, index->name, get_rel_name(relid)),
+				 errhint("Drop the index, and create it again with the new label.")));
 	}
 }
 

@@ -101,16 +101,26 @@ static void
 notice_unsearchable_key(const HtableMapping *mapping, HtableColumn *column)
 {
 	const HtableCodec *canonical = htable_try_evaluate(make_canonical_codec, column, false, NULL);
+	const char *hint = "Declare existing keys as text or bytea. In a new table, use encoding 'postgres'.";
 
+	if (canonical != NULL && htable_codec_gives_key_ranges(canonical))
+		hint = "Give the column the option format 'canonical', or the format of the existing keys, such "
+			"as '00000' or 'YYYYMMDD'. Keys made by Bytes.toBytes() of a number need encoding 'binary'.";
 	ereport(NOTICE,
 			(errmsg("key column \"%s\" of foreign table \"%s\" cannot be looked up", column->name, mapping->relname),
 			 errdetail("A value of type %s has several spellings in encoding \"%s\", "
 					   "so predicates on the column do not narrow a scan.",
 					   format_type_be(column->typid), htable_encoding_name(column->codec->encoding)),
-			 canonical != NULL && htable_codec_gives_key_ranges(canonical) ?
-			 errhint("Give the column the option format 'canonical', or the format of the existing keys, such "
-					 "as '00000' or 'YYYYMMDD'. Keys made by Bytes.toBytes() of a number need encoding 'binary'.") :
-			 errhint("Declare existing keys as text or bytea. In a new table, use encoding 'postgres'.")));
+			 errhint("%s", hint)));
+}
+
+/* Would ranges and ORDER BY use the row key if only the column's collation were bytewise? */
+static bool
+only_collation_prevents_key_order(const HtableColumn *column)
+{
+	if (!OidIsValid(column->collation) || column->generated || column->codec->equality_only)
+		return false;
+	return GetDatabaseEncoding() == PG_UTF8 && !htable_collation_is_bytewise(column->collation);
 }
 
 static void
@@ -127,9 +137,7 @@ notice_key_column_pitfalls(const HtableMapping *mapping, HtableColumn *column)
 				 errhint("Use a UTF8 database, or declare the column as bytea.")));
 	else if (!htable_codec_gives_key_ranges(column->codec))
 		notice_unsearchable_key(mapping, column);
-	else if (!is_deterministic ||
-			 (OidIsValid(column->collation) && !column->generated && !column->codec->equality_only &&
-			  GetDatabaseEncoding() == PG_UTF8 && !htable_collation_is_bytewise(column->collation)))
+	else if (!is_deterministic || only_collation_prevents_key_order(column))
 		ereport(NOTICE,
 				(errmsg("HBase does not sort key column \"%s\" of foreign table \"%s\" as its collation does",
 						column->name, mapping->relname),
@@ -166,12 +174,13 @@ notice_hive_notation(Oid relid, AttrNumber attnum)
 {
 	const char *name = get_attname(relid, attnum, false);
 	const char *option = htable_migrate_get_option(relid, attnum, "column");
-	const char *declaration = htable_option_from_hive(option != NULL ? option : name);
+	const char *notation = option != NULL ? option : name;
+	const char *declaration = htable_option_from_hive(notation);
 
 	if (declaration != NULL)
 		ereport(NOTICE,
 				(errmsg("column \"%s\" of foreign table \"%s\" seems to use Hive's notation \"%s\"",
-						name, get_rel_name(relid), option != NULL ? option : name),
+						name, get_rel_name(relid), notation),
 				 errdetail("Here \"#\" and \".\" are characters of the qualifier, "
 						   "so the column does not show Hive's cells."),
 				 errhint("Declare the column %s.", declaration)));
@@ -231,10 +240,12 @@ htable_migrate_notice_altered_table(const HtableMigration *migration, const Alte
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
+		bool		has_new_type;
 
-		if (!att->attisdropped &&
-			(att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i] ||
-			 (sets_schema && htable_migrate_get_option(relid, i + 1, "schema") != NULL)))
+		if (att->attisdropped)
+			continue;
+		has_new_type = att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i];
+		if (has_new_type || (sets_schema && htable_migrate_get_option(relid, i + 1, "schema") != NULL))
 			attnos = bms_add_member(attnos, i + 1);
 	}
 	if (htable_migrate_notices_enabled() && (whole_key || !bms_is_empty(attnos)))
@@ -250,8 +261,9 @@ htable_migrate_notice_new_server(Oid serverid)
 		htable_option_given(server->options, "bootstrap") != NULL;
 	bool		writes = true;
 
-	if (!htable_server_uses_our_wrapper(server) || !names_cluster ||
-		(updatable != NULL && parse_bool(updatable, &writes) && !writes))
+	if (!htable_server_uses_our_wrapper(server) || !names_cluster)
+		return;
+	if (updatable != NULL && parse_bool(updatable, &writes) && !writes)
 		return;
 	htable_tell_of_preloading();
 }

@@ -28,7 +28,9 @@ typedef struct VerificationScope
 static bool
 may_have_new_family(const HtableMigration *migration, const HtableMapping *mapping)
 {
-	for (int f = 0; f < mapping->nfamilies && mapping->nfamilies > 1; f++)
+	if (mapping->nfamilies <= 1)
+		return false;
+	for (int f = 0; f < mapping->nfamilies; f++)
 	{
 		Bitmapset  *members = NULL;
 
@@ -92,16 +94,19 @@ find_what_needs_verification(const HtableMigration *migration, const HtableMappi
 		key |= bms_is_member(mapping->keys[i].column->attnum, migration->to_verify);
 	for (int i = 0; i < mapping->natts; i++)
 	{
+		const HtableColumn *column = mapping->columns[i];
+		bool		is_redeclared;
+
+		if (column == NULL)
+			continue;
+
 		/*
 		 * Added columns are skipped: rows get their cells only later, and alter_values.c warns of that.  But every
 		 * row must have room for a column with a position.
 		 */
-		bool		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->to_verify)) &&
-			(OidIsValid(migration->before[i].typid) ||
-			 (mapping->columns[i] != NULL && mapping->columns[i]->position > 0));
-
-		if (mapping->columns[i] != NULL &&
-			(all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))
+		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->to_verify)) &&
+			(OidIsValid(migration->before[i].typid) || column->position > 0);
+		if (all || is_redeclared || (key && column->kind == HTABLE_COLUMN_KEY))
 			scope.attnos = bms_add_member(scope.attnos, i + 1);
 	}
 	scope.checks_row_marker = scope.checks_row_marker && htable_every_row_has_marker(mapping);
@@ -119,12 +124,11 @@ restrict_audit_to_scope(HtableAudit *audit, const VerificationScope *scope)
 	foreach(lc, audit->assumptions)
 	{
 		const HtableAssumption *assumption = lfirst(lc);
+		bool		kind_is_in_scope = (assumption->kind == HTABLE_ASSUME_MARKER && scope->checks_row_marker) ||
+			(assumption->kind == HTABLE_ASSUME_INDEX && scope->indexes);
 
 		/* An index that the declaration does not name is no reason to refuse a change of the declaration. */
-		if (assumption->marker == NULL &&
-			(bms_overlap(assumption->attnos, scope->attnos) ||
-			 (assumption->kind == HTABLE_ASSUME_MARKER && scope->checks_row_marker) ||
-			 (assumption->kind == HTABLE_ASSUME_INDEX && scope->indexes)))
+		if (assumption->marker == NULL && (bms_overlap(assumption->attnos, scope->attnos) || kind_is_in_scope))
 			attnos = bms_union(attnos, assumption->attnos);
 		else
 			audit->assumptions = foreach_delete_current(audit->assumptions, lc);
@@ -205,8 +209,12 @@ htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *
 		htable_outdate_images(mapping);
 	if (scope.attnos == NULL && !scope.checks_row_marker && !scope.indexes)
 		return;
-	if (migration->redeclares || !verify_rows_against_options(migration->rel, mapping, &scope))
-		htable_migrate_notice_unverified(migration->rel, scope.attnos != NULL ? "its new options" :
-										 scope.checks_row_marker ? "the option \"row_marker\"" :
-										 "the option \"indexes\"");
+	if (!migration->redeclares && verify_rows_against_options(migration->rel, mapping, &scope))
+		return;
+	if (scope.attnos != NULL)
+		htable_migrate_notice_unverified(migration->rel, "its new options");
+	else if (scope.checks_row_marker)
+		htable_migrate_notice_unverified(migration->rel, "the option \"row_marker\"");
+	else
+		htable_migrate_notice_unverified(migration->rel, "the option \"indexes\"");
 }

@@ -90,10 +90,25 @@ htable_parent_altered_by(AlterTableStmt *stmt)
 {
 	Oid			parent = RangeVarGetRelid(stmt->relation, NoLock, true);
 
-	if (get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE || IsBinaryUpgrade || htable_dump_is_being_restored() ||
-		InSecurityRestrictedOperation() || htable_added_parent(get_default_partition_oid(parent)) != parent)
+	if (get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE)
+		return InvalidOid;
+	if (IsBinaryUpgrade || htable_dump_is_being_restored() || InSecurityRestrictedOperation())
+		return InvalidOid;
+	if (htable_added_parent(get_default_partition_oid(parent)) != parent)
 		return InvalidOid;
 	return AlterTableLookupRelation(stmt, AccessShareLock) == parent ? parent : InvalidOid;
+}
+
+/* Does the subcommand add a primary key that lists its columns, and is not deferrable? */
+static bool
+adds_plain_primary_key(const AlterTableCmd *command)
+{
+	const Constraint *added;
+
+	if (command->subtype != AT_AddConstraint)
+		return false;
+	added = castNode(Constraint, command->def);
+	return added->contype == CONSTR_PRIMARY && added->keys != NIL && !added->deferrable;
 }
 
 void
@@ -107,8 +122,6 @@ htable_migrate_check_key_of_parent(AlterTableStmt *stmt)
 	(void) get_primary_key_attnos(parent, true, &constraint);
 	foreach_ptr(const AlterTableCmd, command, stmt->cmds)
 	{
-		const Constraint *added = command->subtype == AT_AddConstraint ? castNode(Constraint, command->def) : NULL;
-
 		if (command->subtype == AT_DropConstraint && OidIsValid(constraint) &&
 			get_relation_constraint_oid(parent, command->name, true) == constraint)
 		{
@@ -117,8 +130,7 @@ htable_migrate_check_key_of_parent(AlterTableStmt *stmt)
 					 errdetail("A new primary key must have the same columns.")));
 			constraint = InvalidOid;
 		}
-		else if (added != NULL && added->contype == CONSTR_PRIMARY && added->keys != NIL && !added->deferrable &&
-				 stmt->relation->inh && !OidIsValid(constraint))
-			add_primary_key(stmt, parent, added->keys);
+		else if (adds_plain_primary_key(command) && stmt->relation->inh && !OidIsValid(constraint))
+			add_primary_key(stmt, parent, castNode(Constraint, command->def)->keys);
 	}
 }

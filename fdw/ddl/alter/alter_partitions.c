@@ -57,12 +57,13 @@ validate_if_complete(Oid index)
 void
 htable_validate_partitioned_indexes(void)
 {
-	foreach_oid(oid,
-				htable_query_oids(InvalidOid, "SELECT indexrelid FROM pg_partitioned_table "
-				"JOIN pg_index ON indrelid = partrelid WHERE NOT indisvalid"))
+	List	   *invalid = htable_query_oids(InvalidOid, "SELECT indexrelid FROM pg_partitioned_table "
+											"JOIN pg_index ON indrelid = partrelid WHERE NOT indisvalid");
+
+	foreach_oid(index, invalid)
 	{
-		if (htable_holds_lock(IndexGetRelation(oid, true), ShareUpdateExclusiveLock))
-			validate_if_complete(oid);
+		if (htable_holds_lock(IndexGetRelation(index, true), ShareUpdateExclusiveLock))
+			validate_if_complete(index);
 	}
 }
 
@@ -98,8 +99,9 @@ htable_copy_of_unique_index(Oid partition, Oid index)
 											 "LEFT JOIN pg_index ON indexrelid = $1"));
 
 	AtEOXact_GUC(false, level);
-	foreach_ptr(const HtableIndexDefinition, copy,
-				OidIsValid(htable_added_parent(partition)) ? NIL : htable_load_index_definitions(partition))
+	if (OidIsValid(htable_added_parent(partition)))
+		return NULL;
+	foreach_ptr(const HtableIndexDefinition, copy, htable_load_index_definitions(partition))
 	{
 		bool		is_same = copy->is_unique && list_length(copy->columns) == list_length(columns) &&
 			columns != NIL && strcmp(expressions_and_predicate(copy), rest) == 0;
@@ -115,18 +117,21 @@ htable_copy_of_unique_index(Oid partition, Oid index)
 void
 htable_refuse_drop_of_index_copy(Oid relid, const HtableIndexDefinition *index)
 {
-	foreach_oid(oid,
-				!index->is_unique ? NIL :
-				htable_query_oids(relid, "SELECT indexrelid FROM pg_partition_ancestors($1) "
-				"JOIN pg_index ON indrelid = relid"))
+	List	   *ancestor_indexes;
+
+	if (!index->is_unique)
+		return;
+	ancestor_indexes = htable_query_oids(relid, "SELECT indexrelid FROM pg_partition_ancestors($1) "
+										 "JOIN pg_index ON indrelid = relid");
+	foreach_oid(original, ancestor_indexes)
 	{
-		const char *name = htable_copy_of_unique_index(relid, oid);
+		const char *name = htable_copy_of_unique_index(relid, original);
 
 		if (name != NULL && strcmp(name, index->name) == 0)
 			ereport(ERROR,
 					(errcode(index->is_constraint ? ERRCODE_INVALID_TABLE_DEFINITION :
 							 ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-					 errmsg("cannot drop index %s because index %s requires it", name, get_rel_name(oid)),
+					 errmsg("cannot drop index %s because index %s requires it", name, get_rel_name(original)),
 					 errhint("You can drop that index or its constraint instead.")));
 	}
 }
@@ -171,18 +176,18 @@ htable_check_partition_of_added_parent(Oid parent, Oid added)
 static void
 warn_of_lost_replica_identity(const char *condition)
 {
-	foreach_oid(oid,
-				htable_query_oids(InvalidOid, psprintf(
-				"SELECT DISTINCT c.oid FROM pg_publication p, pg_get_publication_tables(pubname::text) t "
-				"JOIN pg_class c ON c.oid = t.relid JOIN pg_index ON indrelid = c.oid, pg_partition_tree(c.oid) l "
-				"JOIN pg_foreign_table ON ftrelid = l.relid WHERE %s AND pubviaroot AND (pubupdate OR pubdelete) "
-				"AND NOT indisvalid AND (relreplident = 'd' AND indisprimary OR indisreplident) "
-				"AND (NOT EXISTS (SELECT FROM pg_options_to_table(ftoptions) WHERE option_name = 'added_parent') OR "
-				"EXISTS (SELECT FROM pg_partition_tree(c.oid) JOIN pg_class o ON o.oid = relid WHERE o.relkind = 'r')) "
-				"ORDER BY 1", condition)))
+	const char *query = psprintf(
+		"SELECT DISTINCT c.oid FROM pg_publication p, pg_get_publication_tables(pubname::text) t "
+		"JOIN pg_class c ON c.oid = t.relid JOIN pg_index ON indrelid = c.oid, pg_partition_tree(c.oid) l "
+		"JOIN pg_foreign_table ON ftrelid = l.relid WHERE %s AND pubviaroot AND (pubupdate OR pubdelete) "
+		"AND NOT indisvalid AND (relreplident = 'd' AND indisprimary OR indisreplident) "
+		"AND (NOT EXISTS (SELECT FROM pg_options_to_table(ftoptions) WHERE option_name = 'added_parent') OR "
+		"EXISTS (SELECT FROM pg_partition_tree(c.oid) JOIN pg_class o ON o.oid = relid WHERE o.relkind = 'r')) "
+		"ORDER BY 1", condition);
+
+	foreach_oid(relid, htable_query_oids(InvalidOid, query))
 		ereport(WARNING,
-				(errmsg("subscribers will stop at the first UPDATE or DELETE of table \"%s\"",
-						get_rel_name(oid)),
+				(errmsg("subscribers will stop at the first UPDATE or DELETE of table \"%s\"", get_rel_name(relid)),
 				 errdetail("A table with a foreign partition cannot use its key as its replica identity."),
 				 errhint("Give the table REPLICA IDENTITY FULL, or turn off publish_via_partition_root.")));
 }
@@ -220,17 +225,24 @@ report_unpublished_tables(const List *relids, bool refuses)
 {
 	foreach_oid(relid, relids)
 	{
-		bool		fails = refuses && !htable_allow_unpublished && htable_table_was_moved_to_hbase(relid);
+		int			elevel = WARNING;
+		int			sqlstate = ERRCODE_WARNING;
+		const char *how_to_omit = "";
 
+		if (refuses && !htable_allow_unpublished && htable_table_was_moved_to_hbase(relid))
+		{
+			elevel = ERROR;
+			sqlstate = ERRCODE_FEATURE_NOT_SUPPORTED;
+			how_to_omit = " To omit the table, run: SET htable_fdw.allow_unpublished = on;";
+		}
 		if (htable_is_hbase_foreign_table(relid))
-			ereport(fails ? ERROR : WARNING,
-					(errcode(fails ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
+			ereport(elevel,
+					(errcode(sqlstate),
 					 get_rel_relispartition(relid) ?
 					 errmsg("the changes of foreign partition \"%s\" are not published", get_rel_name(relid)) :
 					 errmsg("the changes of moved table \"%s\" are not published", get_rel_name(relid)),
 					 errdetail("Its rows are in HBase, and not in PostgreSQL's WAL."),
-					 errhint("Publish a mirror of it, which htable_mirror() creates.%s", !fails ? "" :
-							 " To omit the table, run: SET htable_fdw.allow_unpublished = on;")));
+					 errhint("Publish a mirror of it, which htable_mirror() creates.%s", how_to_omit)));
 	}
 }
 
@@ -247,10 +259,15 @@ htable_check_publications_after(const Node *stmt)
 {
 	const List *commands = IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL;
 	const AlterTableCmd *command = commands != NIL ? linitial(commands) : NULL;
-	const char *name = IsA(stmt, CreatePublicationStmt) ? ((const CreatePublicationStmt *) stmt)->pubname :
-		IsA(stmt, AlterPublicationStmt) ? ((const AlterPublicationStmt *) stmt)->pubname : NULL;
-	Oid			attached = command != NULL && command->subtype == AT_AttachPartition ?
-		RangeVarGetRelid(((PartitionCmd *) command->def)->name, NoLock, true) : InvalidOid;
+	const char *name = NULL;
+	Oid			attached = InvalidOid;
+
+	if (IsA(stmt, CreatePublicationStmt))
+		name = ((const CreatePublicationStmt *) stmt)->pubname;
+	else if (IsA(stmt, AlterPublicationStmt))
+		name = ((const AlterPublicationStmt *) stmt)->pubname;
+	else if (command != NULL && command->subtype == AT_AttachPartition)
+		attached = RangeVarGetRelid(((PartitionCmd *) command->def)->name, NoLock, true);
 
 	if (name != NULL)
 	{
@@ -299,17 +316,17 @@ htable_check_publications_before(const AlterTableStmt *stmt)
 void
 htable_warn_of_subscribed_partitions(const char *subscription)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_query_oids(MyDatabaseId, psprintf(
+	const char *query = psprintf(
 		"SELECT DISTINCT ftrelid FROM pg_subscription s JOIN pg_subscription_rel ON srsubid = s.oid, "
 		"pg_foreign_table, pg_partition_ancestors(ftrelid) WHERE relid = srrelid AND subdbid = $1 AND subname = %s "
-		"ORDER BY 1", quote_literal_cstr(subscription))))
+		"ORDER BY 1", quote_literal_cstr(subscription));
+
+	foreach_oid(partition, htable_query_oids(MyDatabaseId, query))
 	{
-		if (htable_is_hbase_foreign_table(lfirst_oid(lc)))
+		if (htable_is_hbase_foreign_table(partition))
 			ereport(WARNING,
 					(errmsg("subscription \"%s\" will stop at the first change of foreign partition \"%s\"",
-							subscription, get_rel_name(lfirst_oid(lc))),
+							subscription, get_rel_name(partition)),
 					 errdetail("PostgreSQL applies changes only to local tables. All tables of the subscription then "
 							   "stop, and the publisher retains its WAL."),
 					 errhint("Omit the table from the publication, or move it back.")));

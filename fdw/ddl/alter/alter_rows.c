@@ -32,8 +32,9 @@ htable_migrate_role_for_reading(Relation rel, Oid serverid)
 {
 	Oid			owner = rel->rd_rel->relowner;
 
-	return !htable_has_user_mapping(serverid, GetUserId()) && htable_has_user_mapping(serverid, owner) ?
-		owner : GetUserId();
+	if (!htable_has_user_mapping(serverid, GetUserId()) && htable_has_user_mapping(serverid, owner))
+		return owner;
+	return GetUserId();
 }
 
 /* ---- one row ---- */
@@ -67,9 +68,12 @@ row_matches_search(const RowSearchState *reader, const rc_row *row)
 		if (slot == NULL && earlier == NULL)
 			break;
 		if (search->audit != NULL)
+		{
 			htable_audit_row(search->audit, row, slot, NULL);
-		found = search->audit != NULL ? search->audit->has_failed :
-			search->matches == NULL || search->matches(search->arg, slot, earlier);
+			found = search->audit->has_failed;
+		}
+		else
+			found = search->matches == NULL || search->matches(search->arg, slot, earlier);
 	} while (!found);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(reader->table->row_context);
@@ -107,8 +111,9 @@ can_skip_undecoded_cells(const HtableDecoder *decoder)
 {
 	const HtableMapping *mapping = decoder->mapping;
 
-	return mapping->options->shape == HTABLE_SHAPE_ROW && mapping->options->can->filters &&
-		mapping->row_ttl == 0 && decoder->nmaps == 0 && !decoder->want_timestamp;
+	if (mapping->options->shape != HTABLE_SHAPE_ROW || !mapping->options->can->filters)
+		return false;
+	return mapping->row_ttl == 0 && decoder->nmaps == 0 && !decoder->want_timestamp;
 }
 
 /* Does a row in HBase match?  Skips the rows that this transaction has changed. */
@@ -176,8 +181,8 @@ htable_migrate_any_row_matches(Relation rel, const HtableRowSearch *search)
 	reader.table = htable_unplanned_open(make_decoder_ignoring_as_of(mapping, search->attnos),
 										 htable_migrate_role_for_reading(rel, mapping->serverid), "verify the rows of",
 										 HTABLE_SKIP_PHOENIX_CHECK | HTABLE_SKIP_RETENTION_CHECK);
-	reader.earlier_decoder = search->earlier != NULL ?
-		make_decoder_ignoring_as_of(search->earlier, search->attnos) : NULL;
+	if (search->earlier != NULL)
+		reader.earlier_decoder = make_decoder_ignoring_as_of(search->earlier, search->attnos);
 	reader.slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	reader.earlier_slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	if (mapping->as_of_option < 0 && !mapping->options->raw)

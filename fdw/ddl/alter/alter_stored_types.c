@@ -172,8 +172,9 @@ type_change_affects_value(TypeChange *change, Datum value, bool is_null)
 	}
 	if (is_null || change->label == NULL)
 		return !is_null;
-	return change->dependent->is_nested ? text_may_contain_enum_label(value_to_text(change, value), change->label) :
-		strcmp(value_to_text(change, value), change->label) == 0;
+	if (change->dependent->is_nested)
+		return text_may_contain_enum_label(value_to_text(change, value), change->label);
+	return strcmp(value_to_text(change, value), change->label) == 0;
 }
 
 static bool
@@ -192,12 +193,14 @@ type_change_affects_column(TypeChange *change, Relation rel)
 		mapping_with_builtin_types(rel), NULL, list_make1_int(change->dependent->attnum),
 		type_change_affects_row, change
 	};
-	const HtableColumn *column = search.mapping != NULL ?
-		htable_mapping_column(search.mapping, change->dependent->attnum) : NULL;
+	const HtableColumn *column;
 	Datum		missing;
 
+	if (search.mapping == NULL)
+		return true;
+	column = htable_mapping_column(search.mapping, change->dependent->attnum);
 	if (column == NULL)
-		return search.mapping == NULL;
+		return false;
 	change->read_as = column->typid;
 	change->is_not_null = column->not_null;
 	change->is_in_missing = column->missing.data != NULL && !htable_codec_is_null(column->codec, column->missing) &&
@@ -252,8 +255,9 @@ type_change_detail(const TypeChange *change)
 	if (change->label != NULL)
 		return psprintf("Its rows and its option \"missing\" keep the label \"%s\", "
 						"which can no longer be found or read.", change->label);
-	return change->is_domain ? "Values that violate the domain's constraints can no longer be read." :
-		"HBase keeps the former fields of composite values, which are then unreadable or shifted.";
+	if (change->is_domain)
+		return "Values that violate the domain's constraints can no longer be read.";
+	return "HBase keeps the former fields of composite values, which are then unreadable or shifted.";
 }
 
 /*
@@ -264,8 +268,8 @@ static void
 check_dependent_column(TypeChange *change, const DependentColumn *dependent)
 {
 	/* The lock waits for transactions that have encoded values with the former type. */
-	Relation	rel = try_table_open(dependent->relid,
-									 htable_table_was_moved_to_hbase(dependent->relid) ? ShareLock : AccessShareLock);
+	LOCKMODE	lockmode = htable_table_was_moved_to_hbase(dependent->relid) ? ShareLock : AccessShareLock;
+	Relation	rel = try_table_open(dependent->relid, lockmode);
 	const char *column;
 
 	if (rel == NULL)
@@ -297,13 +301,12 @@ void
 htable_migrate_check_altered_type(Oid typid, const char *label)
 {
 	TypeChange	change = {typid, label, get_typtype(typid) == TYPTYPE_DOMAIN};
-	ListCell   *lc;
 
 	/* Wait for the transactions that have called htable_migrate_lock_type on this type. */
 	LockDatabaseObject(TypeRelationId, typid, 0, RowExclusiveLock);
 	fmgr_info(F_DOMAIN_IN, &change.domain_input);
-	foreach(lc, add_dependent_columns(NIL, typid, false))
-		check_dependent_column(&change, lfirst(lc));
+	foreach_ptr(const DependentColumn, dependent, add_dependent_columns(NIL, typid, false))
+		check_dependent_column(&change, dependent);
 }
 
 /* Does any object depend on the row type, or on its array type? */
@@ -374,8 +377,11 @@ is_hashed_by_oid(Oid typid)
 bool
 htable_partitioning_depends_on_oids(Oid typid, char strategy)
 {
-	return strategy != PARTITION_STRATEGY_LIST &&
-		htable_contains_type(typid, strategy == PARTITION_STRATEGY_HASH ? is_hashed_by_oid : is_oid_alias_type);
+	if (strategy == PARTITION_STRATEGY_LIST)
+		return false;
+	if (strategy == PARTITION_STRATEGY_HASH)
+		return htable_contains_type(typid, is_hashed_by_oid);
+	return htable_contains_type(typid, is_oid_alias_type);
 }
 
 void

@@ -47,7 +47,13 @@ static void
 refuse_type_change(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change)
 {
 	const HtableColumn *column = change->after;
+	const char *remedy;
 
+	if (column->kind == HTABLE_COLUMN_KEY)
+		remedy = "Copy the rows into a new table with INSERT ... SELECT.";
+	else
+		remedy = "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one. "
+			"Unless that is one transaction, a trigger must copy the values that are written meanwhile.";
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"",
@@ -55,10 +61,7 @@ refuse_type_change(const OldAndNewTypeScan *comparison, const ColumnTypeChange *
 			 errdetail("The stored bytes of some %s value do not mean the same as type %s.",
 					   format_type_with_typemod(change->before->typid, change->before->typmod),
 					   format_type_with_typemod(column->typid, column->typmod)),
-			 errhint("%s %s", column->kind == HTABLE_COLUMN_KEY ?
-					 "Copy the rows into a new table with INSERT ... SELECT." :
-					 "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one. "
-					 "Unless that is one transaction, a trigger must copy the values that are written meanwhile.",
+			 errhint("%s %s", remedy,
 					 htable_migrate_refusal_hint(comparison->after->relid, USE_ALTER_FOREIGN_TABLE_HINT))));
 }
 
@@ -81,8 +84,9 @@ new_type_keeps_all_values(const HtableMapping *mapping, const HtableColumn *befo
 	if (before->typid == after->typid && before->typmod == after->typmod)
 		return true;
 	/* With a wider type, bytes that did not decode and gave NULL or a skipped row may become values. */
-	if (after->kind == HTABLE_COLUMN_KEY ? mapping->options->on_bad_key != HTABLE_ON_BAD_ERROR :
-		after->on_bad != HTABLE_ON_BAD_ERROR)
+	if (after->kind == HTABLE_COLUMN_KEY && mapping->options->on_bad_key != HTABLE_ON_BAD_ERROR)
+		return false;
+	if (after->kind != HTABLE_COLUMN_KEY && after->on_bad != HTABLE_ON_BAD_ERROR)
 		return false;
 	if (typid == after->typid && typmod == after->typmod)
 		return true;
@@ -247,23 +251,32 @@ value_differs_after_type_change(const OldAndNewTypeScan *comparison, const Colum
 	return !is_null && !datum_image_eq(value, slot->tts_values[i], att->attbyval, att->attlen);
 }
 
+/* A slot is NULL if the row does not exist with those column types. */
+static bool
+key_differs_after_type_change(const OldAndNewTypeScan *comparison, TupleTableSlot *slot, TupleTableSlot *earlier)
+{
+	return slot == NULL || earlier == NULL ||
+		!rc_bytes_equal(htable_key_of_slot(comparison->before, earlier, NULL),
+						htable_key_of_slot(comparison->after, slot, NULL));
+}
+
 static bool
 row_differs_after_type_change(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
 	OldAndNewTypeScan *comparison = arg;
-	ListCell   *lc;
 
 	ResetExprContext(comparison->econtext);
-	foreach(lc, earlier != NULL ? comparison->changes : NIL)
+	if (earlier != NULL)
 	{
-		if (value_differs_after_type_change(comparison, lfirst(lc), slot, earlier) &&
-			comparison->first_differing == NULL && slot != NULL)
-			comparison->first_differing = lfirst(lc);
+		foreach_ptr(const ColumnTypeChange, change, comparison->changes)
+		{
+			if (value_differs_after_type_change(comparison, change, slot, earlier) &&
+				comparison->first_differing == NULL && slot != NULL)
+				comparison->first_differing = change;
+		}
 	}
 	if (comparison->first_differing == NULL && comparison->key_change != NULL &&
-		(slot == NULL || earlier == NULL ||
-		 !rc_bytes_equal(htable_key_of_slot(comparison->before, earlier, NULL),
-						 htable_key_of_slot(comparison->after, slot, NULL))))
+		key_differs_after_type_change(comparison, slot, earlier))
 		comparison->first_differing = comparison->key_change;
 	return comparison->first_differing != NULL;
 }
@@ -314,7 +327,9 @@ htable_migrate_unpack_resized_columns(HtableMigration *migration)
 	Oid			relid = RelationGetRelid(migration->rel);
 	List	   *resized = NIL;
 
-	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel) && !migration->redeclares; i++)
+	if (migration->redeclares)
+		return;
+	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
 		const HtableColumnType *before = &migration->before[i];
@@ -333,13 +348,13 @@ htable_migrate_unpack_resized_columns(HtableMigration *migration)
 		htable_migrate_set_option(relid, i + 1, "position", NULL);
 		resized = lappend_int(resized, i + 1);
 	}
-	foreach_int(number, resized)
+	foreach_int(attnum, resized)
 	{
-		if (htable_migration_any_row_has_cell(migration, number))
+		if (htable_migration_any_row_has_cell(migration, attnum))
 			continue;
-		htable_migrate_set_option(relid, number, "element", NULL);
-		htable_migrate_set_option(relid, number, "column", NULL);
-		htable_migrate_assign_cell(migration, number);
+		htable_migrate_set_option(relid, attnum, "element", NULL);
+		htable_migrate_set_option(relid, attnum, "column", NULL);
+		htable_migrate_assign_cell(migration, attnum);
 	}
 }
 

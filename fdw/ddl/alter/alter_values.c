@@ -124,9 +124,12 @@ try_to_store_null_as_cell(const HtableMigration *migration, AttrNumber attnum)
 		return false;
 	if (column->codec->declares_null)
 		return true;
-	if (column->codec->encoding != HTABLE_ENCODING_POSTGRES || type == BYTEAOID || type == CHAROID ||
-		(GetDatabaseEncoding() == PG_SQL_ASCII && type_is_collatable(type)) ||
-		htable_column_is_indexed_or_key(mapping, column))
+	if (column->codec->encoding != HTABLE_ENCODING_POSTGRES)
+		return false;
+	/* A value of these types can be the byte FF. */
+	if (type == BYTEAOID || type == CHAROID || (GetDatabaseEncoding() == PG_SQL_ASCII && type_is_collatable(type)))
+		return false;
+	if (htable_column_is_indexed_or_key(mapping, column))
 		return false;
 	htable_migrate_set_option(relid, attnum, "null", "\\xFF");
 	return true;
@@ -194,10 +197,14 @@ htable_migrate_apply_default(HtableMigration *migration, AttrNumber attnum, cons
 
 	if (compat_attribute_is_virtual(att))
 		return;
-	if (definition->generated != '\0' || definition->identity != '\0')
+	if (definition->generated != '\0')
 	{
-		report_default_not_applied(migration, attnum,
-								   definition->generated != '\0' ? OBSTACLE_GENERATED : OBSTACLE_PER_ROW);
+		report_default_not_applied(migration, attnum, OBSTACLE_GENERATED);
+		return;
+	}
+	if (definition->identity != '\0')
+	{
+		report_default_not_applied(migration, attnum, OBSTACLE_PER_ROW);
 		return;
 	}
 	expression = default_given_in_add_column(att, definition, !migration->redeclares);
@@ -225,10 +232,12 @@ void
 htable_warn_default_not_applied(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
+	bool		has_default;
 
-	if (!migration->redeclares && att->attnotnull && !compat_attribute_is_virtual(att) &&
-		(definition->raw_default != NULL || get_typdefault(att->atttypid) != NULL) &&
-		htable_migrate_get_option(att->attrelid, attnum, "missing") == NULL)
+	if (migration->redeclares || !att->attnotnull || compat_attribute_is_virtual(att))
+		return;
+	has_default = definition->raw_default != NULL || get_typdefault(att->atttypid) != NULL;
+	if (has_default && htable_migrate_get_option(att->attrelid, attnum, "missing") == NULL)
 		ereport(WARNING,
 				(errmsg("existing rows of foreign table \"%s\" do not get the default of column \"%s\"",
 						RelationGetRelationName(migration->rel), NameStr(att->attname)),
@@ -263,9 +272,11 @@ htable_drop_missing_option_if_nullable(HtableMigration *migration)
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 		const char *name = NameStr(att->attname);
+		bool		became_nullable = migration->before[attnum - 1].not_null && !att->attnotnull;
 
-		if (!migration->before[attnum - 1].not_null || att->attnotnull || compat_attribute_is_virtual(att) ||
-			htable_column_is_only_reinterpreted(migration, attnum) ||
+		if (!became_nullable || compat_attribute_is_virtual(att))
+			continue;
+		if (htable_column_is_only_reinterpreted(migration, attnum) ||
 			htable_migrate_get_option(relid, attnum, "missing") == NULL)
 			continue;
 		if (!htable_migration_any_row_lacks_cell(migration, attnum))
