@@ -111,8 +111,10 @@ sort_entries(IndexBuild *build, int waived)
 	decoder->as_of.time_to = PG_INT64_MAX;
 	scan = htable_unplanned_open(decoder, build->userid, "index", waived);
 	htable_indexes_widen_lookup(set, &get);
-	scan->read.filter = get.no_values ?
-		htable_value_stripping_filter(get.but_values_of, htable_session_host(scan->connection)) : (rc_bytes) {0};
+	if (get.no_values)
+		scan->read.filter = htable_value_stripping_filter(get.but_values_of, htable_session_host(scan->connection));
+	else
+		scan->read.filter = (rc_bytes) {0};
 	scan->read.any_order = scan->read.whole = true;
 	build->sort = tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid,
 										false, maintenance_work_mem, NULL, TUPLESORT_RANDOMACCESS);
@@ -269,13 +271,16 @@ record_uncommitted_entries(const IndexBuild *build)
 	HtableVisibleChange *changes = palloc_array(HtableVisibleChange, HTABLE_LEAST_BATCH);
 	rc_bytes   *keys = palloc_array(rc_bytes, HTABLE_LEAST_BATCH);
 	rc_bytes	from = htable_text_bytes("");
+	bool		may_have_more = build->pending != NULL;
 
-	for (int n = HTABLE_LEAST_BATCH; build->pending != NULL && n == HTABLE_LEAST_BATCH;)
+	while (may_have_more)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(build->set->row_context);
 		const rc_row **stored;
+		int			n;
 
-		n = htable_pending_read_in_key_order(build->pending, from, false, HTABLE_NEWEST, n, changes);
+		n = htable_pending_read_in_key_order(build->pending, from, false, HTABLE_NEWEST, HTABLE_LEAST_BATCH, changes);
+		may_have_more = n == HTABLE_LEAST_BATCH;
 		for (int i = 0; i < n; i++)
 			keys[i] = from = changes[i].key;
 		stored = htable_read_indexed_cells(build->set, keys, n);
@@ -503,8 +508,6 @@ tests_other_column(Oid relid, const HtableIndexDefinition *index)
 static void
 report_unserved_searches(Oid relid, const HtableIndexDefinition *index)
 {
-	bool		may_scan;
-
 	if (index->expressions != NIL)
 		ereport(WARNING,
 				(errmsg("index \"%s\" enforces uniqueness, but serves no search by its expressions", index->name),
@@ -512,20 +515,23 @@ report_unserved_searches(Oid relid, const HtableIndexDefinition *index)
 				 errhint("Index a stored generated column, and search that.")));
 	if (index->predicate == NULL || index->is_unique)
 		return;
-	may_scan = index->leading == NIL && tests_other_column(relid, index);
-	ereport(may_scan ? WARNING : NOTICE,
-			(errmsg("index \"%s\" gets entries for all rows, in spite of its WHERE clause", index->name),
-			 may_scan ? errdetail("Searches that rely on that clause may scan foreign table \"%s\".",
-								  get_rel_name(relid)) : 0,
-			 may_scan ? errhint("A clause with =, IN, or IS NULL on a column of fixed width narrows them.") : 0,
-			 index->leading != NIL ? errdetail("It serves only searches that fix column \"%s\", as that clause does.",
-											   (char *) linitial(index->leading)) : 0));
+	if (index->leading == NIL && tests_other_column(relid, index))
+		ereport(WARNING,
+				(errmsg("index \"%s\" gets entries for all rows, in spite of its WHERE clause", index->name),
+				 errdetail("Searches that rely on that clause may scan foreign table \"%s\".", get_rel_name(relid)),
+				 errhint("A clause with =, IN, or IS NULL on a column of fixed width narrows them.")));
+	else
+		ereport(NOTICE,
+				(errmsg("index \"%s\" gets entries for all rows, in spite of its WHERE clause", index->name),
+				 index->leading != NIL ? errdetail("It serves only searches that fix column \"%s\", as that clause "
+												   "does.", (char *) linitial(index->leading)) : 0));
 }
 
 void
 htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 {
 	HtableIndexDefinition *old = htable_index_definition_named(htable_load_index_definitions(relid), index->name);
+	int			command;
 
 	if (index->unbuilt != NULL)
 	{
@@ -535,11 +541,11 @@ htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
 	if (old == NULL)
 		report_unserved_searches(relid, index);
 	pgstat_progress_start_command(PROGRESS_COMMAND_CREATE_INDEX, relid);
-	pgstat_progress_update_param(PROGRESS_CREATEIDX_COMMAND, old != NULL ?
-								 (concurrently ? PROGRESS_CREATEIDX_COMMAND_REINDEX_CONCURRENTLY :
-								  PROGRESS_CREATEIDX_COMMAND_REINDEX) :
-								 concurrently ? PROGRESS_CREATEIDX_COMMAND_CREATE_CONCURRENTLY :
-								 PROGRESS_CREATEIDX_COMMAND_CREATE);
+	if (old != NULL)
+		command = concurrently ? PROGRESS_CREATEIDX_COMMAND_REINDEX_CONCURRENTLY : PROGRESS_CREATEIDX_COMMAND_REINDEX;
+	else
+		command = concurrently ? PROGRESS_CREATEIDX_COMMAND_CREATE_CONCURRENTLY : PROGRESS_CREATEIDX_COMMAND_CREATE;
+	pgstat_progress_update_param(PROGRESS_CREATEIDX_COMMAND, command);
 	index->is_invalid = false;
 	scan_table(relid, index, concurrently ? PASS_CREATE : PASS_WHOLE);
 	htable_pin_exclusive_options(relid);

@@ -36,8 +36,9 @@ PG_FUNCTION_INFO_V1(htable_check_index_command);
 static bool
 is_permitted_without_ownership(const IndexAction *action)
 {
-	return action->kind == REBUILD ? compat_may_maintain(action->relid) :
-		action->kind == DROP && !action->names_constraint && compat_owns_schema(get_rel_namespace(action->relid));
+	if (action->kind == REBUILD)
+		return compat_may_maintain(action->relid);
+	return action->kind == DROP && !action->names_constraint && compat_owns_schema(get_rel_namespace(action->relid));
 }
 
 /* Appends the table's OID and the lock mode to `locks`.  A parent is locked before its partition, as by any query. */
@@ -100,7 +101,9 @@ htable_index_command_open(const Node *stmt, bool is_top_level)
 		ereport(WARNING,
 				(errmsg("the statement applies to relation \"%s\", not to the index of a foreign table with that name",
 						command.hidden)));
-	return command.tag != NULL ? memcpy(palloc_object(HtableIndexCommand), &command, sizeof(command)) : NULL;
+	if (command.tag == NULL)
+		return NULL;
+	return memcpy(palloc_object(HtableIndexCommand), &command, sizeof(command));
 }
 
 void
@@ -149,9 +152,9 @@ claim_name(Oid relid, const char *name, bool is_constraint, bool if_not_exists)
 	if (!htable_index_name_is_taken(relid, name, false))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
 						errmsg("constraint \"%s\" for relation \"%s\" already exists", name, get_rel_name(relid))));
-	ereport(if_not_exists ? NOTICE : ERROR,
-			(errcode(ERRCODE_DUPLICATE_TABLE),
-			 errmsg("relation \"%s\" already exists%s", name, if_not_exists ? ", skipping" : "")));
+	if (!if_not_exists)
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
+	ereport(NOTICE, (errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists, skipping", name)));
 	return false;
 }
 
@@ -198,7 +201,9 @@ show_index_on_parent(Oid parent, IndexStmt *stmt, char *name, const char *sql)
 static void
 name_parenthesized_columns(Oid relid, IndexStmt *stmt)
 {
-	foreach_ptr(IndexElem, element, stmt->unique ? stmt->indexParams : NIL)
+	if (!stmt->unique)
+		return;
+	foreach_ptr(IndexElem, element, stmt->indexParams)
 	{
 		if (element->expr == NULL || !IsA(element->expr, Var) || ((Var *) element->expr)->varattno <= 0)
 			continue;
@@ -210,14 +215,16 @@ name_parenthesized_columns(Oid relid, IndexStmt *stmt)
 static void
 create_index(const HtableIndexCommand *command, IndexStmt *raw, const char *sql)
 {
-	Oid			relid = OidIsValid(command->relid) ? command->relid :
-		RangeVarGetRelid(raw->relation, ShareRowExclusiveLock, false);
-	Oid			parent = htable_parent_over_table(relid);
+	Oid			relid = command->relid;
+	Oid			parent;
 	IndexStmt  *stmt = copyObject(raw);
 	HtableIndexDefinition *index;
 	const char *obstacle;
 	const char *hint;
 
+	if (!OidIsValid(relid))
+		relid = RangeVarGetRelid(raw->relation, ShareRowExclusiveLock, false);
+	parent = htable_parent_over_table(relid);
 	htable_check_table_not_in_use(relid, command->tag);
 	require_exclusive_table(relid, stmt);
 	stmt = transformIndexStmt(relid, stmt, sql);
@@ -362,14 +369,22 @@ static bool
 fold_again_if_retyped(Oid relid, HtableIndexDefinition *index, const List *altered)
 {
 	ErrorContextCallback context = {error_context_stack, htable_index_error_context, index->name};
-	const HtableMapping *table = htable_index_is_computed(index) ? htable_mapping_make(relid) : NULL;
+	const HtableMapping *table;
 	bool		is_retyped = false;
 
-	foreach_ptr(const HtableColumn, column, table != NULL ? htable_indexed_columns(table, index) : NIL)
-		is_retyped |= htable_list_has_name(altered, column->name) &&
-			htable_list_has_name(index->inputs, column->name) &&
-			(getBaseType(column->typid) >= FirstGenbkiObjectId || column->kind == HTABLE_COLUMN_KEY ||
-			 htable_make_own_index(table, index, &(const char *) {NULL}) == NULL);
+	if (!htable_index_is_computed(index))
+		return false;
+	table = htable_mapping_make(relid);
+	foreach_ptr(const HtableColumn, column, htable_indexed_columns(table, index))
+	{
+		bool		checksum_may_miss_change;
+
+		if (!htable_list_has_name(altered, column->name) || !htable_list_has_name(index->inputs, column->name))
+			continue;
+		checksum_may_miss_change = getBaseType(column->typid) >= FirstGenbkiObjectId ||
+			column->kind == HTABLE_COLUMN_KEY;
+		is_retyped |= checksum_may_miss_change || htable_make_own_index(table, index, &(const char *) {NULL}) == NULL;
+	}
 	error_context_stack = &context;
 	if (is_retyped)
 		htable_fold_index(relid, index);
@@ -383,7 +398,6 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 	bool		is_verified = !htable_dump_is_being_restored();
 	List	   *columns = NIL;
 	Oid			named;
-	ListCell   *lc;
 
 	foreach_node(AlterTableCmd, cmd, stmt->cmds)
 	{
@@ -394,13 +408,16 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 		return;
 	foreach_oid(relid, htable_hbase_tables_among_inheritors(named))
 	{
-		foreach(lc, is_verified ? columns : NIL)
-			check_unbuilt_indexes_of_column(relid, lfirst(lc));
-		foreach(lc, htable_built_indexes(htable_load_index_definitions(relid)))
+		if (is_verified)
 		{
-			if (fold_again_if_retyped(relid, lfirst(lc), columns) ||
-				(is_verified && !htable_make_own_index(htable_mapping_make(relid), lfirst(lc), &(const char *) {NULL})))
-				htable_rebuild_indexes(&(HtableIndexCommand) {.tag = "ALTER TABLE"}, relid, list_make1(lfirst(lc)));
+			foreach_ptr(char, column, columns)
+				check_unbuilt_indexes_of_column(relid, column);
+		}
+		foreach_ptr(HtableIndexDefinition, index, htable_built_indexes(htable_load_index_definitions(relid)))
+		{
+			if (fold_again_if_retyped(relid, index, columns) ||
+				(is_verified && !htable_make_own_index(htable_mapping_make(relid), index, &(const char *) {NULL})))
+				htable_rebuild_indexes(&(HtableIndexCommand) {.tag = "ALTER TABLE"}, relid, list_make1(index));
 		}
 	}
 }
@@ -408,20 +425,23 @@ htable_rebuild_retyped_indexes(const AlterTableStmt *stmt)
 static void
 alter_definition(const IndexAction *action, HtableIndexDefinition *index)
 {
-	if (action->kind == MAKE_CONSTRAINT &&
-		(index->is_constraint || index->is_invalid || !index->is_unique || index->predicate || index->modifiers ||
-		 index->elements))
+	bool		is_in_wrong_state = index->is_constraint || index->is_invalid;
+	bool		has_only_columns = index->predicate == NULL && index->modifiers == NIL && index->elements == NIL;
+	bool		can_become_constraint = !is_in_wrong_state && index->is_unique && has_only_columns;
+
+	if (action->kind == MAKE_CONSTRAINT && !can_become_constraint)
 		ereport(ERROR,
-				(errcode(index->is_constraint || index->is_invalid ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE :
-						 ERRCODE_WRONG_OBJECT_TYPE),
+				(errcode(is_in_wrong_state ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE : ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("cannot create a unique constraint using index \"%s\"", index->name),
 				 errdetail("It must be valid and unique, and have no constraint, %spredicate or sort options.",
 						   index->expressions != NIL ? "expression, " : "")));
 	if (action->kind == RENAME && !action->names_constraint)
 		check_may_create_in_schema(action->relid);
 	index->is_constraint |= action->kind == MAKE_CONSTRAINT;
-	if (action->kind == COMMENT_ON)
-		*(action->names_constraint ? &index->constraint_comment : &index->comment) = action->argument;
+	if (action->kind == COMMENT_ON && action->names_constraint)
+		index->constraint_comment = action->argument;
+	else if (action->kind == COMMENT_ON)
+		index->comment = action->argument;
 	else if (action->kind == RENAME || (action->argument != NULL && strcmp(action->argument, index->name) != 0))
 		(void) claim_name(action->relid, index->name = action->argument, index->is_constraint, false);
 	htable_index_store(action->relid, action->name, index);
@@ -438,8 +458,10 @@ run_action(const HtableIndexCommand *command, const IndexAction *action)
 	if (action->name != NULL && (index = htable_index_definition_named(all, action->name)) == NULL)
 		ereport(action->missing_ok ? NOTICE : ERROR,
 				(errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("index \"%s\" does not exist", action->name)));
-	else if (index == NULL || action->kind == REBUILD)
-		htable_rebuild_indexes(command, action->relid, index != NULL ? list_make1(index) : all);
+	else if (index == NULL)
+		htable_rebuild_indexes(command, action->relid, all);
+	else if (action->kind == REBUILD)
+		htable_rebuild_indexes(command, action->relid, list_make1(index));
 	else if (action->kind != DROP)
 		alter_definition(action, index);
 	else if (index->is_constraint && !action->names_constraint)
@@ -471,22 +493,18 @@ drop_index_of_parent(const IndexAction *action)
 Node *
 htable_index_command_begin(HtableIndexCommand *command)
 {
-	ListCell   *lc;
-
 	if (command->concurrently && command->is_shown && ((IndexAction *) linitial(command->actions))->kind == DROP)
 		drop_index_of_parent(linitial(command->actions));
-	foreach(lc, command->actions)
-		run_action(command, lfirst(lc));
+	foreach_ptr(const IndexAction, action, command->actions)
+		run_action(command, action);
 	return command->rest;
 }
 
 void
 htable_index_command_end(const HtableIndexCommand *command, const char *sql)
 {
-	ListCell   *lc;
-
-	foreach(lc, command->builds)
-		create_index(command, lfirst(lc), sql);
+	foreach_ptr(IndexStmt, build, command->builds)
+		create_index(command, build, sql);
 	/* The portal has forgotten its snapshot if the command has committed. */
 	if (command->concurrently)
 		PopActiveSnapshot();
@@ -501,9 +519,9 @@ htable_indexes_after_set_schema(const AlterObjectSchemaStmt *stmt)
 		return;
 	CommandCounterIncrement();
 	relid = get_relname_relid(stmt->relation->relname, get_namespace_oid(stmt->newschema, true));
-	foreach_ptr(HtableIndexDefinition, definition,
-				htable_is_hbase_foreign_table(relid) && htable_holds_lock(relid, AccessExclusiveLock) ?
-				htable_load_index_definitions(relid) : NIL)
+	if (!htable_is_hbase_foreign_table(relid) || !htable_holds_lock(relid, AccessExclusiveLock))
+		return;
+	foreach_ptr(HtableIndexDefinition, definition, htable_load_index_definitions(relid))
 	{
 		const char *name = definition->name;
 		Oid			shown_by = IndexGetRelation(get_relname_relid(name, get_rel_namespace(relid)), true);

@@ -89,13 +89,17 @@ has_word(const char *text, const char *word)
 {
 	size_t		len = strlen(word);
 
-	for (const char *at = text; len > 0 && (at = strstr(at, word)) != NULL; at++)
+	if (len == 0)
+		return true;
+	for (const char *at = text; (at = strstr(at, word)) != NULL; at++)
 	{
-		if (!(is_word_character(word[0]) && at > text && is_word_character(at[-1])) &&
-			!(is_word_character(word[len - 1]) && is_word_character(at[len])))
+		bool		continues_word = is_word_character(word[0]) && at > text && is_word_character(at[-1]);
+		bool		is_continued = is_word_character(word[len - 1]) && is_word_character(at[len]);
+
+		if (!continues_word && !is_continued)
 			return true;
 	}
-	return len == 0;
+	return false;
 }
 
 /* Returns a copy that does not depend on how SQL or JSON has quoted its names. */
@@ -184,15 +188,14 @@ describe_caller(Oid class, HeapTuple tuple)
 	const FormData_pg_proc *function = (Form_pg_proc) GETSTRUCT(tuple);
 	const FormData_pg_operator *operator = (Form_pg_operator) GETSTRUCT(tuple);
 	const FormData_pg_cast *cast = (Form_pg_cast) GETSTRUCT(tuple);
+	Oid			language;
 
 	if (class == ProcedureRelationId)
 		return (Caller) {class, function->oid, function->oid, without_quotes(NameStr(function->proname))};
 	if (class == OperatorRelationId)
 		return (Caller) {class, operator->oid, operator->oprcode, pstrdup(NameStr(operator->oprname))};
-	return (Caller) {
-		class, cast->oid, cast->castfunc,
-		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(cast->castfunc)) == SQLlanguageId ? "::" : NULL
-	};
+	language = GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(cast->castfunc));
+	return (Caller) {class, cast->oid, cast->castfunc, language == SQLlanguageId ? "::" : NULL};
 }
 
 static List *
@@ -264,9 +267,15 @@ append_object(List **objects, Oid class, Oid oid)
 	if (object.name == NULL)
 		return;
 	object.name = without_quotes(object.name);
-	object.schema = object.schema != NULL ? without_quotes(object.schema) : NULL;
-	object.qualified = object.schema != NULL ? psprintf("%s.%s", object.schema, object.name) :
-		class == NamespaceRelationId ? psprintf("%s.", object.name) : object.name;
+	if (object.schema != NULL)
+	{
+		object.schema = without_quotes(object.schema);
+		object.qualified = psprintf("%s.%s", object.schema, object.name);
+	}
+	else if (class == NamespaceRelationId)
+		object.qualified = psprintf("%s.", object.name);
+	else
+		object.qualified = object.name;
 	*objects = lappend(*objects, memcpy(palloc_object(NamedObject), &object, sizeof(object)));
 }
 
@@ -302,29 +311,39 @@ with_callers(HtableIndexWatch *watch, List *objects)
 
 /* ---- while the statement runs ---- */
 
+static bool
+may_replace_or_rename_object(const Node *stmt)
+{
+	if (IsA(stmt, AlterEnumStmt))
+		return ((const AlterEnumStmt *) stmt)->oldVal != NULL;
+	return IsA(stmt, CreateFunctionStmt) || IsA(stmt, RenameStmt) || IsA(stmt, AlterObjectSchemaStmt);
+}
+
 HtableIndexWatch *
 htable_index_watch_begin(const Node *stmt)
 {
 	HtableIndexWatch watch = {CurrentMemoryContext};
 
-	if (IsA(stmt, DropStmt) || IsA(stmt, DropOwnedStmt))
+	if (IsA(stmt, DropStmt))
 	{
 		watch.drops = true;
-		watch.cascades = DROP_CASCADE ==
-			(IsA(stmt, DropStmt) ? ((const DropStmt *) stmt)->behavior : ((const DropOwnedStmt *) stmt)->behavior);
+		watch.cascades = ((const DropStmt *) stmt)->behavior == DROP_CASCADE;
+	}
+	else if (IsA(stmt, DropOwnedStmt))
+	{
+		watch.drops = true;
+		watch.cascades = ((const DropOwnedStmt *) stmt)->behavior == DROP_CASCADE;
 	}
 	else if (IsA(stmt, AlterTableStmt))
 	{
-		for (int i = 0; i < list_length(((const AlterTableStmt *) stmt)->cmds); i++)
-			watch.drops |= list_nth_node(AlterTableCmd, ((const AlterTableStmt *) stmt)->cmds, i)->behavior ==
-				DROP_CASCADE;
+		foreach_node(AlterTableCmd, cmd, ((const AlterTableStmt *) stmt)->cmds)
+			watch.drops |= cmd->behavior == DROP_CASCADE;
 		if (!(watch.cascades = watch.drops))
 			return NULL;
 	}
 	else if (IsA(stmt, AlterFunctionStmt))
 		watch.keeps_results = htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "strict") == NULL;
-	else if (!IsA(stmt, CreateFunctionStmt) && !IsA(stmt, RenameStmt) && !IsA(stmt, AlterObjectSchemaStmt) &&
-			 !(IsA(stmt, AlterEnumStmt) && ((const AlterEnumStmt *) stmt)->oldVal != NULL))
+	else if (!may_replace_or_rename_object(stmt))
 		return NULL;
 	if (IsBinaryUpgrade)
 		return NULL;
@@ -382,15 +401,16 @@ static List *
 copy_indexed_tables(void)
 {
 	List	   *tables = NIL;
-	ListCell   *lc;
 
-	foreach(lc, htable_indexed_tables())
+	foreach_ptr(const HtableIndexedTable, cached, htable_indexed_tables())
 	{
-		HtableIndexedTable *table = memcpy(palloc_object(HtableIndexedTable), lfirst(lc), sizeof(*table));
+		HtableIndexedTable *table = memcpy(palloc_object(HtableIndexedTable), cached, sizeof(*table));
 
 		/* Most definitions have no quoted name. */
-		table->definitions = strchr(table->definitions, '\\') != NULL ? without_quotes(table->definitions) :
-			pstrdup(table->definitions);
+		if (strchr(table->definitions, '\\') != NULL)
+			table->definitions = without_quotes(table->definitions);
+		else
+			table->definitions = pstrdup(table->definitions);
 		tables = lappend(tables, table);
 	}
 	return tables;
@@ -513,11 +533,15 @@ follow_statement(const HtableIndexWatch *watch, const Dependent *dependent, bool
 		return refuse_statement(watch, dependent, psprintf("The table's owner gets: %s.", dependent->error->message),
 								"Grant that privilege to the table's owner.");
 	old = *index;
-	if ((has_lost_name = !has_same_meaning(dependent, index)) && !watch->drops)
+	has_lost_name = !has_same_meaning(dependent, index);
+	if (has_lost_name && !watch->drops)
+	{
 		htable_rewrite_index(relid, index, dependent->before);
-	if (has_lost_name && (watch->drops ? !watch->cascades : !has_same_meaning(dependent, index)))
-		return refuse_statement(watch, dependent, NULL,
-								watch->drops ? "Use DROP ... CASCADE to drop the index too." : RECREATE_HINT);
+		if (!has_same_meaning(dependent, index))
+			return refuse_statement(watch, dependent, NULL, RECREATE_HINT);
+	}
+	else if (has_lost_name && !watch->cascades)
+		return refuse_statement(watch, dependent, NULL, "Use DROP ... CASCADE to drop the index too.");
 	if (htable_index_is_computed(index) && !(has_lost_name && watch->drops))
 		obstacle = htable_try_to_fold_index(relid, index, NULL);
 	if (obstacle != NULL && !watch->keeps_results)
@@ -557,7 +581,6 @@ bool
 htable_index_watch_end(HtableIndexWatch *watch)
 {
 	bool		has_dropped = false;
-	ListCell   *lc;
 
 	if (watch->dependents == NIL)
 		return false;
@@ -565,8 +588,8 @@ htable_index_watch_end(HtableIndexWatch *watch)
 	if (watch->replacement != NULL)
 		watch->keeps_results =
 			strcmp(code_of_namesakes(watch->replacement, &(List *) {NIL}), watch->replaced_code) == 0;
-	foreach(lc, watch->dependents)
-		has_dropped |= follow_statement(watch, lfirst(lc), false);
+	foreach_ptr(const Dependent, dependent, watch->dependents)
+		has_dropped |= follow_statement(watch, dependent, false);
 	return has_dropped;
 }
 
@@ -585,7 +608,9 @@ why_index_is_stale(Oid relid, const HtableIndexDefinition *index, ErrorData **er
 		return psprintf("Its definition gets an error: %s.", (*error)->message);
 	if (htable_index_is_computed(index) && (obstacle = htable_try_to_fold_index(relid, &now, error)) != NULL)
 		return obstacle;
-	return htable_indexes_fold_alike(relid, index, &now) ? NULL : "A function has changed since the index was built.";
+	if (!htable_indexes_fold_alike(relid, index, &now))
+		return "A function has changed since the index was built.";
+	return NULL;
 }
 
 /* Another role may have taken a free name, so its functions are inlined, but never run as the table's owner. */

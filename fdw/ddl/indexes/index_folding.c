@@ -39,9 +39,10 @@ is_empty_string(Node *node)
 static Node *
 fixed_operand(Node *clause)
 {
-	const List *args = is_opclause(clause) && get_oprrest(((OpExpr *) clause)->opno) == F_EQSEL ?
-		((OpExpr *) clause)->args : NIL;
+	const List *args = NIL;
 
+	if (is_opclause(clause) && get_oprrest(((OpExpr *) clause)->opno) == F_EQSEL)
+		args = ((OpExpr *) clause)->args;
 	if (IsA(clause, ScalarArrayOpExpr) && ((ScalarArrayOpExpr *) clause)->useOr &&
 		get_oprrest(((ScalarArrayOpExpr *) clause)->opno) == F_EQSEL)
 		args = ((ScalarArrayOpExpr *) clause)->args;
@@ -62,10 +63,10 @@ fixed_operand(Node *clause)
 static bool
 can_lead(Oid relid, const Var *column, char *name)
 {
-	return htable_is_hbase_foreign_table(relid) ?
-		htable_why_table_cannot_have_index(htable_mapping_make(relid),
-										   &(HtableIndexDefinition) {.columns = list_make1(name)}) == NULL :
-		htable_why_type_cannot_be_indexed(name, column->vartype, column->vartypmod, column->varcollid) == NULL;
+	if (htable_is_hbase_foreign_table(relid))
+		return htable_why_table_cannot_have_index(htable_mapping_make(relid),
+												  &(HtableIndexDefinition) {.columns = list_make1(name)}) == NULL;
+	return htable_why_type_cannot_be_indexed(name, column->vartype, column->vartypmod, column->varcollid) == NULL;
 }
 
 static List *
@@ -73,26 +74,34 @@ add_fixed_columns(List *names, Oid relid, Node *clause)
 {
 	const Var  *column = (const Var *) without_relabeling(fixed_operand(clause));
 	char	   *name = IsA(column, Var) ? get_attname(relid, column->varattno, false) : NULL;
-	ListCell   *lc;
 
-	foreach(lc, is_andclause(clause) ? ((BoolExpr *) clause)->args : NIL)
-		names = add_fixed_columns(names, relid, lfirst(lc));
-	return name != NULL && !htable_list_has_name(names, name) && can_lead(relid, column, name) ?
-		lappend(names, name) : names;
+	if (is_andclause(clause))
+	{
+		foreach_ptr(Node, conjunct, ((BoolExpr *) clause)->args)
+			names = add_fixed_columns(names, relid, conjunct);
+	}
+	if (name != NULL && !htable_list_has_name(names, name) && can_lead(relid, column, name))
+		names = lappend(names, name);
+	return names;
 }
 
 /* An index whose own columns begin with the fixed ones needs no further ones. */
 List *
 htable_leading_columns(Oid relid, Node *predicate, const List *columns)
 {
-	List	   *leading = htable_enable_leading_columns ? add_fixed_columns(NIL, relid, predicate) : NIL;
-	const List *first = list_truncate(list_copy(columns), list_length(leading));
-	bool		lead_already = true;
-	ListCell   *lc;
+	List	   *leading;
+	const List *first;
 
-	foreach(lc, leading)
-		lead_already &= htable_list_has_name(first, lfirst(lc));
-	return lead_already ? NIL : list_truncate(leading, INDEX_MAX_KEYS - list_length(columns));
+	if (!htable_enable_leading_columns)
+		return NIL;
+	leading = add_fixed_columns(NIL, relid, predicate);
+	first = list_truncate(list_copy(columns), list_length(leading));
+	foreach_ptr(const char, name, leading)
+	{
+		if (!htable_list_has_name(first, name))
+			return list_truncate(leading, INDEX_MAX_KEYS - list_length(columns));
+	}
+	return NIL;
 }
 
 /* ---- folded expressions ---- */
@@ -106,11 +115,12 @@ prepare_for_deparsing(Node *node, void *unused)
 	if (node != NULL && IsA(node, Const) && value->consttype >= FirstGenbkiObjectId)
 	{
 		Oid			output;
+		Datum		literal = (Datum) 0;
 
 		getTypeOutputInfo(value->consttype, &output, &(bool) {false});
-		return (Node *) makeConst(UNKNOWNOID, -1, InvalidOid, -2, value->constisnull ? (Datum) 0 :
-								  CStringGetDatum(OidOutputFunctionCall(output, value->constvalue)),
-								  value->constisnull, false);
+		if (!value->constisnull)
+			literal = CStringGetDatum(OidOutputFunctionCall(output, value->constvalue));
+		return (Node *) makeConst(UNKNOWNOID, -1, InvalidOid, -2, literal, value->constisnull, false);
 	}
 	node = expression_tree_mutator(node, prepare_for_deparsing, NULL);
 	if (node != NULL && IsA(node, RelabelType) && OidIsValid(exprCollation(node)) &&
@@ -129,23 +139,41 @@ prepare_for_deparsing(Node *node, void *unused)
 static bool
 may_contain_text(Node *node, void *unused)
 {
-	Oid			type = node != NULL && !IsA(node, List) ? exprType(node) : InvalidOid;
+	Oid			type = InvalidOid;
 
+	if (node != NULL && !IsA(node, List))
+		type = exprType(node);
 	if (!OidIsValid(type))
 		return expression_tree_walker(node, may_contain_text, NULL);
-	return type_is_collatable(type) ||
-		(get_typlen(type) < 0 && type != NUMERICOID && type != BYTEAOID && type != BITOID && type != VARBITOID);
+	if (type_is_collatable(type))
+		return true;
+	if (type == NUMERICOID || type == BYTEAOID || type == BITOID || type == VARBITOID)
+		return false;
+	return get_typlen(type) < 0;
+}
+
+/* Is the node the operator = or <>, also with ANY or ALL? */
+static bool
+is_equality_test(const Node *node)
+{
+	RegProcedure estimator = InvalidOid;
+
+	if (is_opclause(node))
+		estimator = get_oprrest(((const OpExpr *) node)->opno);
+	else if (IsA(node, ScalarArrayOpExpr))
+		estimator = get_oprrest(((const ScalarArrayOpExpr *) node)->opno);
+	return estimator == F_EQSEL || estimator == F_NEQSEL;
 }
 
 /* Equality is the same in all deterministic collations. */
 static bool
 depends_on_collation(Node *node, void *unused)
 {
-	RegProcedure estimator = node == NULL ? InvalidOid : is_opclause(node) ? get_oprrest(((OpExpr *) node)->opno) :
-		IsA(node, ScalarArrayOpExpr) ? get_oprrest(((ScalarArrayOpExpr *) node)->opno) : InvalidOid;
-	bool		ignores_text = node == NULL || estimator == F_EQSEL || estimator == F_NEQSEL || IsA(node, List) ||
-		IsA(node, NullTest) || IsA(node, RelabelType);
+	bool		ignores_text;
 
+	if (node == NULL)
+		return false;
+	ignores_text = is_equality_test(node) || IsA(node, List) || IsA(node, NullTest) || IsA(node, RelabelType);
 	return (!ignores_text && expression_tree_walker(node, may_contain_text, NULL)) ||
 		expression_tree_walker(node, depends_on_collation, NULL);
 }
@@ -177,17 +205,15 @@ fold(Oid relid, HtableIndexDefinition *index, const char *sql)
 void
 htable_fold_index(Oid relid, HtableIndexDefinition *index)
 {
-	ListCell   *lc;
-
 	htable_refuse_stale_index(relid, index);
 	/* The rename of an enum label must see this index, or precede it. */
 	htable_migrate_lock_column_types(relid);
 	index->inputs = index->expressions = NIL;
 	index->is_collated = false;
-	foreach(lc, index->elements)
+	foreach_ptr(const char, element, index->elements)
 	{
-		if (htable_element_is_expression(lfirst(lc)))
-			index->expressions = lappend(index->expressions, fold(relid, index, lfirst(lc)));
+		if (htable_element_is_expression(element))
+			index->expressions = lappend(index->expressions, fold(relid, index, element));
 	}
 	index->condition = fold(relid, index, index->predicate != NULL ? index->predicate : "true");
 	foreach_ptr(char, input, index->inputs)
@@ -227,7 +253,9 @@ htable_try_to_fold_index(Oid relid, HtableIndexDefinition *index, ErrorData **ca
 		ReThrowError(error);
 	if (cause != NULL)
 		*cause = error;
-	return error != NULL ? psprintf("Its expressions cannot be stored: %s.", error->message) : NULL;
+	if (error == NULL)
+		return NULL;
+	return psprintf("Its expressions cannot be stored: %s.", error->message);
 }
 
 bool
@@ -239,7 +267,9 @@ htable_indexes_fold_alike(Oid relid, const HtableIndexDefinition *a, const Htabl
 
 	for (int i = 0; i < list_length(a->inputs) && are_alike; i++)
 		are_alike = strcmp(list_nth(a->inputs, i), list_nth(b->inputs, i)) == 0;
-	for (int i = 0; i < list_length(texts_of_a) && htable_index_is_computed(a) && are_alike; i++)
+	if (!htable_index_is_computed(a))
+		return are_alike;
+	for (int i = 0; i < list_length(texts_of_a) && are_alike; i++)
 		are_alike = equal(htable_analyze_folded_expression(relid, list_nth(texts_of_a, i), a->inputs),
 						  htable_analyze_folded_expression(relid, list_nth(texts_of_b, i), b->inputs));
 	return are_alike;

@@ -33,9 +33,12 @@ htable_table_under_parent(Oid parent)
 {
 	Oid			partition = get_default_partition_oid(parent);
 
-	return htable_is_hbase_foreign_table(partition) && !htable_dump_is_being_restored() &&
-		htable_migrate_get_option(partition, 0, "added_parent") != NULL &&
-		list_length(find_inheritance_children(parent, NoLock)) == 1 ? partition : InvalidOid;
+	if (!htable_is_hbase_foreign_table(partition) || htable_dump_is_being_restored())
+		return InvalidOid;
+	if (htable_migrate_get_option(partition, 0, "added_parent") == NULL ||
+		list_length(find_inheritance_children(parent, NoLock)) != 1)
+		return InvalidOid;
+	return partition;
 }
 
 /* Returns the parent that htable_add_parent has put over the table, or InvalidOid. */
@@ -44,8 +47,9 @@ htable_parent_over_table(Oid relid)
 {
 	List	   *ancestors = get_partition_ancestors(relid);
 
-	return ancestors != NIL && htable_table_under_parent(linitial_oid(ancestors)) == relid ? linitial_oid(ancestors) :
-		InvalidOid;
+	if (ancestors == NIL || htable_table_under_parent(linitial_oid(ancestors)) != relid)
+		return InvalidOid;
+	return linitial_oid(ancestors);
 }
 
 bool
@@ -63,12 +67,10 @@ table_of_index(HtableIndexCommand *command, const RangeVar *name)
 	command->is_shown = false;
 	if (htable_indexed_tables() == NIL)
 		return InvalidOid;
-	foreach_oid(oid,
-				name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
-				fetch_search_path(true))
+	foreach_oid(schema, htable_schemas_to_search(name, true))
 	{
-		Oid			relid = htable_table_of_own_index(oid, name->relname, InvalidOid);
-		Oid			relation = get_relname_relid(name->relname, oid);
+		Oid			relid = htable_table_of_own_index(schema, name->relname, InvalidOid);
+		Oid			relation = get_relname_relid(name->relname, schema);
 		Oid			second;
 
 		if (OidIsValid(relation))
@@ -77,12 +79,13 @@ table_of_index(HtableIndexCommand *command, const RangeVar *name)
 
 			if ((command->is_shown = htable_has_index_named(partition, name->relname)))
 				return partition;
-			command->hidden = OidIsValid(relid) ? name->relname : command->hidden;
+			if (OidIsValid(relid))
+				command->hidden = name->relname;
 			break;
 		}
 		if (!OidIsValid(relid))
 			continue;
-		if (OidIsValid(second = htable_table_of_own_index(oid, name->relname, relid)))
+		if (OidIsValid(second = htable_table_of_own_index(schema, name->relname, relid)))
 			ereport(ERROR,
 					(errcode(ERRCODE_AMBIGUOUS_ALIAS), errmsg("index name \"%s\" is ambiguous", name->relname),
 					 errdetail("Foreign tables \"%s\" and \"%s\" both have an index of that name.",
@@ -109,10 +112,18 @@ static Oid
 table_with_constraint(const RangeVar *table, const char *name)
 {
 	Oid			relid = current_relation_named(table);
-	List	   *all = htable_is_hbase_foreign_table(relid) ? htable_load_index_definitions(relid) : NIL;
-	const HtableIndexDefinition *index = name != NULL ? htable_index_definition_named(all, name) : NULL;
+	List	   *all;
+	const HtableIndexDefinition *index;
 
-	return (name == NULL ? all != NIL : index != NULL && index->is_constraint) ? relid : InvalidOid;
+	if (!htable_is_hbase_foreign_table(relid))
+		return InvalidOid;
+	all = htable_load_index_definitions(relid);
+	if (name == NULL)
+		return all != NIL ? relid : InvalidOid;
+	index = htable_index_definition_named(all, name);
+	if (index == NULL || !index->is_constraint)
+		return InvalidOid;
+	return relid;
 }
 
 static List *
@@ -229,10 +240,13 @@ parse_alter_table(HtableIndexCommand *command, AlterTableStmt *stmt)
 {
 	ListCell   *lc;
 
-	foreach(lc, stmt->objtype == OBJECT_TABLE || stmt->objtype == OBJECT_FOREIGN_TABLE ? stmt->cmds : NIL)
+	if (stmt->objtype == OBJECT_TABLE || stmt->objtype == OBJECT_FOREIGN_TABLE)
 	{
-		if (take_subcommand(command, stmt->relation, lfirst(lc)))
-			stmt->cmds = foreach_delete_current(stmt->cmds, lc);
+		foreach(lc, stmt->cmds)
+		{
+			if (take_subcommand(command, stmt->relation, lfirst(lc)))
+				stmt->cmds = foreach_delete_current(stmt->cmds, lc);
+		}
 	}
 	command->rest = stmt->cmds != NIL ? (Node *) stmt : NULL;
 }
@@ -292,9 +306,10 @@ parse_drop(HtableIndexCommand *command, DropStmt *stmt)
 static void
 notice_tables_skipped_by_reindex(const ReindexStmt *stmt)
 {
-	List	   *below = stmt->kind == REINDEX_OBJECT_TABLE ?
-		find_all_inheritors(RangeVarGetRelid(stmt->relation, NoLock, false), NoLock, NULL) : NIL;
+	List	   *below = NIL;
 
+	if (stmt->kind == REINDEX_OBJECT_TABLE)
+		below = find_all_inheritors(RangeVarGetRelid(stmt->relation, NoLock, false), NoLock, NULL);
 	foreach_ptr(HtableIndexedTable, table, htable_indexed_tables())
 	{
 		Oid			relid = table->relid;
@@ -313,9 +328,13 @@ parse_reindex(HtableIndexCommand *command, const ReindexStmt *stmt)
 		add_action(command, (IndexAction) {REBUILD, table_of_index(command, stmt->relation), stmt->relation->relname});
 	else if (stmt->kind == REINDEX_OBJECT_TABLE)
 		add_action(command, (IndexAction) {REBUILD, table_with_constraint(stmt->relation, NULL)});
-	if (command->actions == NIL && htable_indexed_tables() != NIL)
-		notice_tables_skipped_by_reindex(stmt);
-	foreach_node(DefElem, def, command->actions != NIL ? stmt->params : NIL)
+	if (command->actions == NIL)
+	{
+		if (htable_indexed_tables() != NIL)
+			notice_tables_skipped_by_reindex(stmt);
+		return;
+	}
+	foreach_node(DefElem, def, stmt->params)
 	{
 		if (strcmp(def->defname, "concurrently") == 0)
 			command->concurrently = defGetBoolean(def);
@@ -348,8 +367,10 @@ parse_comment(HtableIndexCommand *command, const CommentStmt *stmt)
 	if (stmt->objtype != OBJECT_INDEX && stmt->objtype != OBJECT_TABCONSTRAINT)
 		return;
 	action.name = strVal(llast(names));
-	action.relid = !action.names_constraint ? table_of_index(command, makeRangeVarFromNameList(names)) :
-		table_with_constraint(makeRangeVarFromNameList(list_delete_last(list_copy(names))), action.name);
+	if (action.names_constraint)
+		action.relid = table_with_constraint(makeRangeVarFromNameList(list_delete_last(list_copy(names))), action.name);
+	else
+		action.relid = table_of_index(command, makeRangeVarFromNameList(names));
 	add_action(command, action);
 }
 
@@ -368,10 +389,12 @@ only_shows_index(const IndexStmt *stmt)
 HtableIndexCommand
 htable_parse_index_command(const Node *stmt)
 {
-	HtableIndexCommand command = {
-		.relid = IsA(stmt, IndexStmt) ? current_relation_named(((const IndexStmt *) stmt)->relation) :
-		IsA(stmt, AlterTableStmt) ? current_relation_named(((const AlterTableStmt *) stmt)->relation) : InvalidOid
-	};
+	HtableIndexCommand command = {.relid = InvalidOid};
+
+	if (IsA(stmt, IndexStmt))
+		command.relid = current_relation_named(((const IndexStmt *) stmt)->relation);
+	else if (IsA(stmt, AlterTableStmt))
+		command.relid = current_relation_named(((const AlterTableStmt *) stmt)->relation);
 
 	if (IsA(stmt, IndexStmt) && htable_is_hbase_foreign_table(command.relid) &&
 		!only_shows_index((const IndexStmt *) stmt))

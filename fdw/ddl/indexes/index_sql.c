@@ -30,9 +30,12 @@
 static AttrNumber
 attnum_of_element(Oid relid, const IndexElem *element)
 {
-	AttrNumber	attnum = element->name != NULL ? get_attnum(relid, element->name) : InvalidAttrNumber;
+	AttrNumber	attnum;
 
-	if (element->name != NULL && attnum == InvalidAttrNumber)
+	if (element->name == NULL)
+		return InvalidAttrNumber;
+	attnum = get_attnum(relid, element->name);
+	if (attnum == InvalidAttrNumber)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN), errmsg("column \"%s\" does not exist", element->name)));
 	return attnum;
 }
@@ -45,16 +48,20 @@ has_default_equality(const IndexStmt *stmt, const IndexElem *element, Oid type)
 	Oid			class = ResolveOpClass(element->opclass, type, stmt->accessMethod, method);
 	Oid			usual = GetDefaultOpClass(type, method);
 
-	return element->opclassopts == NIL &&
-		(class == usual || (class < FirstNormalObjectId && OidIsValid(usual) &&
-							get_opclass_input_type(class) == get_opclass_input_type(usual)));
+	if (element->opclassopts != NIL)
+		return false;
+	if (class == usual)
+		return true;
+	return class < FirstNormalObjectId && OidIsValid(usual) &&
+		get_opclass_input_type(class) == get_opclass_input_type(usual);
 }
 
 static char *
 element_sql(Oid relid, const IndexElem *element)
 {
-	return element->name != NULL ? pstrdup(quote_identifier(element->name)) :
-		psprintf("(%s)", htable_deparse_index_expression(relid, element->expr));
+	if (element->name != NULL)
+		return pstrdup(quote_identifier(element->name));
+	return psprintf("(%s)", htable_deparse_index_expression(relid, element->expr));
 }
 
 static const char *
@@ -82,10 +89,9 @@ must_be_computed(Oid relid, const IndexStmt *stmt)
 {
 	Bitmapset  *indexed = NULL;
 	bool		matters = false;
-	ListCell   *lc;
 
-	foreach(lc, stmt->indexParams)
-		indexed = bms_add_member(indexed, Max(attnum_of_element(relid, lfirst(lc)), InvalidAttrNumber));
+	foreach_ptr(const IndexElem, element, stmt->indexParams)
+		indexed = bms_add_member(indexed, Max(attnum_of_element(relid, element), InvalidAttrNumber));
 	foreach_ptr(const NullTest, test, make_ands_implicit((Expr *) stmt->whereClause))
 		matters |= !IsA(test, NullTest) || test->nulltesttype != IS_NOT_NULL || !IsA(test->arg, Var) ||
 			!bms_is_member(((Var *) test->arg)->varattno, indexed);
@@ -96,15 +102,18 @@ must_be_computed(Oid relid, const IndexStmt *stmt)
 static HtableIndexDefinition
 written_definition(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 {
-	HtableIndexDefinition index = {
-		.predicate = stmt->whereClause != NULL ? htable_deparse_index_expression(relid, stmt->whereClause) : NULL
-	};
-	bool		is_computed = must_be_computed(relid, stmt);
+	HtableIndexDefinition index = {0};
+	bool		is_computed;
 
+	if (stmt->whereClause != NULL)
+		index.predicate = htable_deparse_index_expression(relid, stmt->whereClause);
+	is_computed = must_be_computed(relid, stmt);
 	foreach_ptr(const IndexElem, element, stmt->indexParams)
 	{
-		if (is_unbuilt || element->name != NULL)
-			index.columns = lappend(index.columns, is_unbuilt ? element_sql(relid, element) : element->name);
+		if (is_unbuilt)
+			index.columns = lappend(index.columns, element_sql(relid, element));
+		else if (element->name != NULL)
+			index.columns = lappend(index.columns, element->name);
 		if (is_computed)
 			index.elements = lappend(index.elements, element_sql(relid, element));
 	}
@@ -116,9 +125,9 @@ static bool
 exceeds_hash_index(const IndexStmt *stmt)
 {
 	const IndexElem *first = linitial(stmt->indexParams);
+	bool		has_order = first->ordering != SORTBY_DEFAULT || first->nulls_ordering != SORTBY_NULLS_DEFAULT;
 
-	return stmt->unique || list_length(stmt->indexParams) > 1 || stmt->indexIncludingParams != NIL ||
-		first->ordering != SORTBY_DEFAULT || first->nulls_ordering != SORTBY_NULLS_DEFAULT;
+	return stmt->unique || list_length(stmt->indexParams) > 1 || stmt->indexIncludingParams != NIL || has_order;
 }
 
 const char *
@@ -127,7 +136,6 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 	Oid			method = get_index_am_oid(stmt->accessMethod, false);
 	HtableIndexDefinition written;
 	const char *obstacle;
-	ListCell   *lc;
 
 	*hint = "Create a B-tree index, or keep the table local.";
 	if (method != BTREE_AM_OID && (method != HASH_AM_OID || exceeds_hash_index(stmt)))
@@ -135,16 +143,19 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 	*hint = "Index a stored generated column instead.";
 	foreach_node(IndexElem, elem, list_concat_copy(stmt->indexParams, stmt->indexIncludingParams))
 	{
-		Node	   *expression = elem->expr;
 		bool		may_compute = stmt->unique && foreach_current_index(elem) < list_length(stmt->indexParams);
+		bool		is_supported;
 
-		if (expression != NULL ? !may_compute || !htable_uses_only_user_columns(expression) :
-			attnum_of_element(relid, elem) <= 0)
+		if (elem->expr != NULL)
+			is_supported = may_compute && htable_uses_only_user_columns(elem->expr);
+		else
+			is_supported = attnum_of_element(relid, elem) > 0;
+		if (!is_supported)
 			return "It has an expression or a system column.";
 	}
-	foreach(lc, stmt->indexParams)
+	foreach_ptr(const IndexElem, element, stmt->indexParams)
 	{
-		if ((obstacle = why_element_is_unsupported(relid, stmt, lfirst(lc))) != NULL)
+		if ((obstacle = why_element_is_unsupported(relid, stmt, element)) != NULL)
 			return obstacle;
 	}
 	if (!htable_uses_only_user_columns(stmt->whereClause))
@@ -153,8 +164,10 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 	if (written.elements != NIL && (obstacle = htable_try_to_fold_index(relid, &written, NULL)) != NULL)
 		return obstacle;
 	*hint = "Leave that clause out.";
-	if (stmt->unique && (stmt->deferrable || stmt->nulls_not_distinct))
-		return psprintf("It is unique, and has %s.", stmt->deferrable ? "DEFERRABLE" : "NULLS NOT DISTINCT");
+	if (stmt->unique && stmt->deferrable)
+		return "It is unique, and has DEFERRABLE.";
+	if (stmt->unique && stmt->nulls_not_distinct)
+		return "It is unique, and has NULLS NOT DISTINCT.";
 	return NULL;
 }
 
@@ -164,12 +177,20 @@ htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **h
 static char *
 parameters_sql(const List *options)
 {
-	char	   *list = NULL;
+	StringInfoData sql;
 
+	if (options == NIL)
+		return NULL;
+	initStringInfo(&sql);
 	foreach_ptr(DefElem, option, options)
-		list = psprintf("%s%s%s=%s", list != NULL ? list : "", list != NULL ? ", " : "", option->defname,
-						quote_literal_cstr(option->arg != NULL ? defGetString(option) : "true"));
-	return list;
+	{
+		const char *value = option->arg != NULL ? defGetString(option) : "true";
+
+		if (sql.len > 0)
+			appendStringInfoString(&sql, ", ");
+		appendStringInfo(&sql, "%s=%s", option->defname, quote_literal_cstr(value));
+	}
+	return sql.data;
 }
 
 /* Replaces the names of collations and operator classes by their OIDs, if the search path has them. */
@@ -199,24 +220,41 @@ name_sql(List *name, char *(*name_of_oid) (Oid))
 static char *
 operator_class_sql(Oid relid, const IndexStmt *stmt, const IndexElem *element)
 {
-	Oid			type = element->expr != NULL ? exprType(element->expr) :
-		get_atttype(relid, attnum_of_element(relid, element));
+	Oid			type;
+	const char *class;
 
+	if (element->expr != NULL)
+		type = exprType(element->expr);
+	else
+		type = get_atttype(relid, attnum_of_element(relid, element));
+
+	if (element->opclass != NIL)
+		class = name_sql(element->opclass, generate_opclass_name);
+	else if (element->opclassopts != NIL)
+		class = generate_opclass_name(GetDefaultOpClass(type, get_index_am_oid(stmt->accessMethod, false)));
+	else
+		return "";
 	if (element->opclassopts == NIL)
-		return element->opclass != NIL ? psprintf(" %s", name_sql(element->opclass, generate_opclass_name)) : "";
-	return psprintf(" %s (%s)", element->opclass != NIL ? name_sql(element->opclass, generate_opclass_name) :
-					generate_opclass_name(GetDefaultOpClass(type, get_index_am_oid(stmt->accessMethod, false))),
-					parameters_sql(element->opclassopts));
+		return psprintf(" %s", class);
+	return psprintf(" %s (%s)", class, parameters_sql(element->opclassopts));
 }
 
 static char *
 modifiers_of_element(Oid relid, const IndexStmt *stmt, const IndexElem *element)
 {
-	return psprintf("%s%s%s%s%s", element->collation != NIL ? " COLLATE " : "",
-					element->collation != NIL ? name_sql(element->collation, generate_collation_name) : "",
-					operator_class_sql(relid, stmt, element), element->ordering == SORTBY_DESC ? " DESC" : "",
-					element->nulls_ordering == SORTBY_NULLS_FIRST ? " NULLS FIRST" :
-					element->nulls_ordering == SORTBY_NULLS_LAST ? " NULLS LAST" : "");
+	StringInfoData sql;
+
+	initStringInfo(&sql);
+	if (element->collation != NIL)
+		appendStringInfo(&sql, " COLLATE %s", name_sql(element->collation, generate_collation_name));
+	appendStringInfoString(&sql, operator_class_sql(relid, stmt, element));
+	if (element->ordering == SORTBY_DESC)
+		appendStringInfoString(&sql, " DESC");
+	if (element->nulls_ordering == SORTBY_NULLS_FIRST)
+		appendStringInfoString(&sql, " NULLS FIRST");
+	else if (element->nulls_ordering == SORTBY_NULLS_LAST)
+		appendStringInfoString(&sql, " NULLS LAST");
+	return sql.data;
 }
 
 void
@@ -225,14 +263,13 @@ htable_rewrite_index(Oid relid, HtableIndexDefinition *index, const IndexStmt *r
 	HtableIndexDefinition written = written_definition(relid, resolved, index->unbuilt != NULL);
 	int			level = htable_use_catalog_path();
 	bool		has_modifiers = false;
-	ListCell   *lc;
 
 	index->columns = written.columns;
 	index->elements = written.elements;
 	index->predicate = written.predicate;
-	foreach(lc, resolved->indexParams)
+	foreach_ptr(const IndexElem, element, resolved->indexParams)
 	{
-		written.modifiers = lappend(written.modifiers, modifiers_of_element(relid, resolved, lfirst(lc)));
+		written.modifiers = lappend(written.modifiers, modifiers_of_element(relid, resolved, element));
 		has_modifiers |= *(char *) llast(written.modifiers) != '\0';
 	}
 	index->modifiers = has_modifiers ? written.modifiers : NIL;
@@ -278,11 +315,20 @@ htable_index_definition_of(Oid relid, const IndexStmt *stmt, bool is_unbuilt)
 static void
 append_columns(StringInfo sql, const char *keyword, const List *names, const List *modifiers, bool are_sql)
 {
+	if (names == NIL)
+		return;
+	appendStringInfoString(sql, keyword);
 	for (int i = 0; i < list_length(names); i++)
-		appendStringInfo(sql, "%s%s%s%s", i == 0 ? keyword : ", ",
-						 are_sql ? (char *) list_nth(names, i) : quote_identifier(list_nth(names, i)),
-						 modifiers != NIL ? (char *) list_nth(modifiers, i) : "",
-						 i + 1 == list_length(names) ? ")" : "");
+	{
+		const char *name = list_nth(names, i);
+
+		if (i > 0)
+			appendStringInfoString(sql, ", ");
+		appendStringInfoString(sql, are_sql ? name : quote_identifier(name));
+		if (modifiers != NIL)
+			appendStringInfoString(sql, list_nth(modifiers, i));
+	}
+	appendStringInfoChar(sql, ')');
 }
 
 /* Returns NIL if the index has only the names of columns. */
@@ -297,11 +343,16 @@ htable_index_definition_sql(const char *qualified_table, const HtableIndexDefini
 {
 	const List *elements = sql_of_elements(index);
 	StringInfo	sql = makeStringInfo();
+	const char *method = index->is_hash ? "hash" : "btree";
 
+	if (index->unbuilt != NULL)
+		method = quote_identifier(index->unbuilt);
 	appendStringInfo(sql, "CREATE %sINDEX %s ON %s USING %s", index->is_unique ? "UNIQUE " : "",
-					 quote_identifier(index->name), qualified_table,
-					 index->unbuilt != NULL ? quote_identifier(index->unbuilt) : index->is_hash ? "hash" : "btree");
-	append_columns(sql, " (", elements != NIL ? elements : index->columns, index->modifiers, elements != NIL);
+					 quote_identifier(index->name), qualified_table, method);
+	if (elements != NIL)
+		append_columns(sql, " (", elements, index->modifiers, true);
+	else
+		append_columns(sql, " (", index->columns, index->modifiers, false);
 	append_columns(sql, " INCLUDE (", index->included, NIL, false);
 	if (index->storage != NULL)
 		appendStringInfo(sql, " WITH (%s)", index->storage);
@@ -357,11 +408,21 @@ htable_resolve_index(Oid relid, const HtableIndexDefinition *index, ErrorData **
 
 /* ---- names ---- */
 
+List *
+htable_schemas_to_search(const RangeVar *name, bool missing_ok)
+{
+	if (name->schemaname == NULL)
+		return fetch_search_path(true);
+	return list_make1_oid(LookupExplicitNamespace(name->schemaname, missing_ok));
+}
+
 Oid
 htable_table_of_own_index(Oid schema, const char *name, Oid except)
 {
 	/* The copy of a concurrent move is in pg_catalog, and the names of its indexes must hide no others. */
-	foreach_ptr(const HtableIndexedTable, table, schema != PG_CATALOG_NAMESPACE ? htable_indexed_tables() : NIL)
+	if (schema == PG_CATALOG_NAMESPACE)
+		return InvalidOid;
+	foreach_ptr(const HtableIndexedTable, table, htable_indexed_tables())
 	{
 		if (table->relid != except && get_rel_namespace(table->relid) == schema &&
 			htable_is_hbase_foreign_table(table->relid) &&
@@ -413,13 +474,15 @@ static List *
 names_of_expressions(const List *expressions)
 {
 	List	   *names = NIL;
-	ListCell   *lc;
 
-	foreach(lc, expressions)
+	foreach_ptr(const char, expression, expressions)
 	{
-		char	   *first = FigureIndexColname(htable_parse_index_expression(lfirst(lc)));
-		char	   *name = first = first != NULL ? first : "expr";
+		char	   *first = FigureIndexColname(htable_parse_index_expression(expression));
+		char	   *name;
 
+		if (first == NULL)
+			first = "expr";
+		name = first;
 		for (int i = 1; htable_list_has_name(names, name); i++)
 			name = psprintf("%s%d", first, i);
 		names = lappend(names, name);
@@ -433,8 +496,10 @@ htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const ch
 	const List *names = names_of_expressions(sql_of_elements(index));
 	StringInfo	columns = makeStringInfo();
 
-	foreach_ptr(char, item, list_concat_copy(names != NIL ? names : index->columns, index->included))
-		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", item);
+	if (names == NIL)
+		names = index->columns;
+	foreach_ptr(char, column, list_concat_copy(names, index->included))
+		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", column);
 	for (int i = 0;; i++)
 	{
 		char	   *name = makeObjectName(get_rel_name(relid), columns->data,

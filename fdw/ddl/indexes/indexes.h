@@ -50,6 +50,9 @@ extern IndexStmt *htable_parse_index_definition(const char *qualified_table, con
 extern IndexStmt *htable_resolve_index(Oid relid, const HtableIndexDefinition *index, ErrorData **error);
 extern void htable_rewrite_index(Oid relid, HtableIndexDefinition *index, const IndexStmt *resolved);
 
+/* Returns the OID of the schema that the name gives, or else those of the search path. */
+extern List *htable_schemas_to_search(const RangeVar *name, bool missing_ok);
+
 /* Returns a foreign table of the schema, other than `except`, that has an own index of this name; or InvalidOid. */
 extern Oid	htable_table_of_own_index(Oid schema, const char *name, Oid except);
 
