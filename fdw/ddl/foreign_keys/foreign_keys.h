@@ -110,7 +110,8 @@ extern void htable_serialize_key_values(StringInfo into, TupleTableSlot *slot, c
  * Runs a query for a list of serialized values, and returns the number of rows that it has met.  SET_NEW_VALUES takes
  * one member, in which the new values follow the old.  `sees_latest` overrides the transaction's snapshot.
  */
-extern uint64 htable_run_key_query(HtableFkeyTrigger *trigger, HtableFkeyQuery query, const List *rows, bool sees_latest);
+extern uint64 htable_run_key_query(HtableFkeyTrigger *trigger, HtableFkeyQuery query, const List *rows,
+								   bool sees_latest);
 extern void htable_raise_key_violation(const HtableFkeyTrigger *trigger, char *values, bool restricts);
 
 /* Raise 23503 if a row violates the key, and 0A000 if the referring table has any row. */

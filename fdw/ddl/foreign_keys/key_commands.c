@@ -75,10 +75,11 @@ take_keys_of_column(Command *command, ColumnDef *column)
 
 	foreach(lc, column->constraints)
 	{
-		ConstrType	type = lfirst_node(Constraint, lc)->contype;
+		Constraint *constraint = lfirst_node(Constraint, lc);
+		ConstrType	type = constraint->contype;
 
 		if (type < CONSTR_ATTR_DEFERRABLE)
-			key = concerns_hbase(command, lfirst(lc)) ? lfirst(lc) : NULL;
+			key = concerns_hbase(command, (Node *) constraint) ? constraint : NULL;
 		if (key == NULL)
 			continue;
 		compat_apply_enforcement(key, type);
@@ -127,8 +128,10 @@ drop_keys_of_column(Command *command, const AlterTableCmd *sub)
 
 	foreach_ptr(HtableForeignKey, key, htable_fkeys_of_table(command->relid))
 	{
-		if (!(key->from.relid == command->relid && list_member(key->from.columns, column)) &&
-			!(retypes && key->to.relid == command->relid && list_member(key->to.columns, column)))
+		bool		is_referring = key->from.relid == command->relid && list_member(key->from.columns, column);
+		bool		is_referenced = key->to.relid == command->relid && list_member(key->to.columns, column);
+
+		if (!is_referring && !(retypes && is_referenced))
 			continue;
 		htable_drop_key(key);
 		if (retypes)
@@ -299,10 +302,9 @@ static void
 check_redeclared_table(const HtableMapping *before)
 {
 	List	   *keys = htable_fkeys_of_table(before->relid);
-	ListCell   *lc;
 
-	foreach(lc, keys)
-		htable_check_changed_columns(before, lfirst(lc));
+	foreach_ptr(const HtableForeignKey, key, keys)
+		htable_check_changed_columns(before, key);
 	if (keys == NIL || !htable_check_changed_families(before, ((const HtableForeignKey *) linitial(keys))->name))
 		return;
 	foreach_ptr(const HtableForeignKey, key, keys)
@@ -315,28 +317,29 @@ check_redeclared_table(const HtableMapping *before)
 static void
 end_command(Command *command)
 {
-	List	   *created = OidIsValid(command->relid) ? list_make1_oid(command->relid) :
-		htable_query_oids(InvalidOid, "SELECT objid FROM pg_event_trigger_ddl_commands() "
-						  "WHERE command_tag IN ('CREATE TABLE', 'CREATE FOREIGN TABLE')");
-	ListCell   *lc;
-
-	/* CREATE TABLE IF NOT EXISTS may have done nothing. */
-	if (created == NIL)
-		return;
-	command->relid = linitial_oid(created);
-	foreach_ptr(HtableForeignKey, item, command->retyped)
+	if (!OidIsValid(command->relid))
 	{
-		htable_add_key(item, NULL);
-		if (item->is_valid)
-			htable_validate_key(item);
+		List	   *created = htable_query_oids(InvalidOid, "SELECT objid FROM pg_event_trigger_ddl_commands() "
+												"WHERE command_tag IN ('CREATE TABLE', 'CREATE FOREIGN TABLE')");
+
+		/* CREATE TABLE IF NOT EXISTS may have done nothing. */
+		if (created == NIL)
+			return;
+		command->relid = linitial_oid(created);
+	}
+	foreach_ptr(HtableForeignKey, key, command->retyped)
+	{
+		htable_add_key(key, NULL);
+		if (key->is_valid)
+			htable_validate_key(key);
 	}
 	if (command->before != NULL)
 		check_redeclared_table(command->before);
-	foreach(lc, command->constraints)
-		add_constraint(command, lfirst(lc));
-	foreach(lc, command->validated)
+	foreach_ptr(Constraint, constraint, command->constraints)
+		add_constraint(command, constraint);
+	foreach_ptr(const char, name, command->validated)
 	{
-		HtableForeignKey *key = htable_fkey_named(command->relid, lfirst(lc));
+		HtableForeignKey *key = htable_fkey_named(command->relid, name);
 
 		if (key == NULL)
 			continue;
@@ -360,12 +363,18 @@ end_command(Command *command)
 static bool
 cascades(const Node *stmt)
 {
-	bool		found = IsA(stmt, DropStmt) ? ((const DropStmt *) stmt)->behavior == DROP_CASCADE :
-		IsA(stmt, DropOwnedStmt) && ((const DropOwnedStmt *) stmt)->behavior == DROP_CASCADE;
-
-	foreach_node(AlterTableCmd, cmd, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
-		found |= cmd->behavior == DROP_CASCADE;
-	return found;
+	if (IsA(stmt, DropStmt))
+		return ((const DropStmt *) stmt)->behavior == DROP_CASCADE;
+	if (IsA(stmt, DropOwnedStmt))
+		return ((const DropOwnedStmt *) stmt)->behavior == DROP_CASCADE;
+	if (!IsA(stmt, AlterTableStmt))
+		return false;
+	foreach_node(AlterTableCmd, cmd, ((const AlterTableStmt *) stmt)->cmds)
+	{
+		if (cmd->behavior == DROP_CASCADE)
+			return true;
+	}
+	return false;
 }
 
 static void
@@ -386,28 +395,31 @@ static void
 drop_incomplete_keys(const Node *stmt)
 {
 	bool		drops_trigger = IsA(stmt, DropStmt) && ((const DropStmt *) stmt)->removeType == OBJECT_TRIGGER;
-	ListCell   *lc;
+	const char *query = psprintf("SELECT DISTINCT left(address_names[3], %d) "
+								 "FROM pg_event_trigger_dropped_objects() "
+								 "WHERE object_type = 'trigger' "
+								 "AND address_names[3] ~ '^%s[0-9a-f]{24}_(from|to|end)$'",
+								 HTABLE_KEY_ID_LENGTH, HTABLE_KEY_TRIGGER_PREFIX);
 
-	foreach(lc, htable_query(InvalidOid, psprintf("SELECT DISTINCT left(address_names[3], %d) "
-												  "FROM pg_event_trigger_dropped_objects() "
-												  "WHERE object_type = 'trigger' "
-												  "AND address_names[3] ~ '^%s[0-9a-f]{24}_(from|to|end)$'",
-												  HTABLE_KEY_ID_LENGTH, HTABLE_KEY_TRIGGER_PREFIX)))
+	foreach_ptr(const char, name, htable_query(InvalidOid, query))
 	{
-		const char *id = htable_fkey_id_of(lfirst(lc));
+		const char *id = htable_fkey_id_of(name);
 		List	   *rest = htable_stored_key_triggers(InvalidOid, psprintf("%s_from", id));
-		const HtableStoredTrigger *trigger;
 
 		/* What a dump without the referring table has left is no key. */
 		if (rest == NIL && drops_trigger &&
 			htable_query(InvalidOid, psprintf("SELECT 1 FROM pg_event_trigger_dropped_objects() "
 											  "WHERE address_names[3] = '%s_from'", id)) != NIL)
 			rest = htable_stored_key_triggers(InvalidOid, psprintf("%s_to", id));
-		if ((trigger = rest != NIL ? linitial(rest) : NULL) == NULL)
+		if (rest == NIL)
 			htable_drop_key_triggers(id);
 		else
-			drop_dependent_key(stmt, id, list_length(trigger->arguments) > 1 ? lsecond(trigger->arguments) : id,
-							   with_added_parent(trigger->relid));
+		{
+			const HtableStoredTrigger *trigger = linitial(rest);
+			const char *key_name = list_length(trigger->arguments) > 1 ? lsecond(trigger->arguments) : id;
+
+			drop_dependent_key(stmt, id, key_name, with_added_parent(trigger->relid));
+		}
 	}
 }
 
@@ -428,16 +440,19 @@ verify_key(const Node *stmt, const HtableForeignKey *key, Oid relid)
 void
 htable_verify_keys_after(const Node *stmt)
 {
-	foreach_ptr(const HtableStoredTrigger, trigger,
-				htable_dump_is_being_restored() ? NIL :
-				htable_stored_key_triggers(InvalidOid, HTABLE_KEY_TRIGGER_PREFIX))
+	if (htable_dump_is_being_restored())
+		return;
+	foreach_ptr(const HtableStoredTrigger, trigger, htable_stored_key_triggers(InvalidOid, HTABLE_KEY_TRIGGER_PREFIX))
 	{
 		const HtableForeignKey *key;
 
-		if (!trigger->is_clone && strcmp(trigger->suffix, "_end") != 0 &&
-			(htable_holds_lock(trigger->relid, ShareUpdateExclusiveLock) ||
-			 htable_holds_lock(htable_fkey_storage(trigger->relid), ShareUpdateExclusiveLock)) &&
-			(key = htable_load_key(htable_fkey_id_of(trigger->name))) != NULL)
+		if (trigger->is_clone || strcmp(trigger->suffix, "_end") == 0)
+			continue;
+		if (!htable_holds_lock(trigger->relid, ShareUpdateExclusiveLock) &&
+			!htable_holds_lock(htable_fkey_storage(trigger->relid), ShareUpdateExclusiveLock))
+			continue;
+		key = htable_load_key(htable_fkey_id_of(trigger->name));
+		if (key != NULL)
 			verify_key(stmt, key, trigger->relid);
 	}
 }
@@ -453,11 +468,14 @@ check_concurrent_drop(const DropStmt *stmt)
 		return;
 	name = makeRangeVarFromNameList(linitial(stmt->objects));
 	table = IndexGetRelation(RangeVarGetRelid(name, NoLock, true), true);
-	foreach_oid(oid,
-				name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
-				fetch_search_path(true))
-		table = OidIsValid(table) ? table : htable_table_of_own_index(oid, name->relname, InvalidOid);
-	foreach_ptr(const HtableForeignKey, key, OidIsValid(table) ? htable_fkeys_of_table(table) : NIL)
+	foreach_oid(schema, htable_schemas_to_search(name, true))
+	{
+		if (!OidIsValid(table))
+			table = htable_table_of_own_index(schema, name->relname, InvalidOid);
+	}
+	if (!OidIsValid(table))
+		return;
+	foreach_ptr(const HtableForeignKey, key, htable_fkeys_of_table(table))
 	{
 		if (htable_fkey_storage(key->to.relid) == table && !htable_fkey_has_unique_index(key, name->relname))
 			drop_dependent_key((const Node *) stmt, key->id, key->name, key->from.relid);
@@ -468,12 +486,13 @@ check_concurrent_drop(const DropStmt *stmt)
 static bool
 reinterprets_key(const AlterTableStmt *stmt, const AlterTableCmd *sub, Oid relid, const HtableFkeyEnd *end)
 {
-	return htable_fkey_storage(end->relid) == relid &&
-		(sub->subtype == AT_GenericOptions ?
-		 htable_statement_sets_named_option(stmt, "table_name, family, key, key_prefix, "
-											"salt_buckets, encoding, null, row_marker, schema") :
-		 (sub->subtype == AT_AlterColumnGenericOptions || compat_is_set_expression_command(sub)) &&
-		 list_member(end->columns, makeString(sub->name)));
+	if (htable_fkey_storage(end->relid) != relid)
+		return false;
+	if (sub->subtype == AT_GenericOptions)
+		return htable_statement_sets_named_option(stmt, "table_name, family, key, key_prefix, "
+												  "salt_buckets, encoding, null, row_marker, schema");
+	return (sub->subtype == AT_AlterColumnGenericOptions || compat_is_set_expression_command(sub)) &&
+		list_member(end->columns, makeString(sub->name));
 }
 
 /* As with PostgreSQL's own keys, only a superuser may turn the triggers off, and USER does not mean them. */
@@ -486,8 +505,9 @@ keep_triggers_enabled(const AlterTableCmd *sub, Oid relid)
 	if ((names_trigger || sub->subtype == AT_DisableTrigAll) && !superuser())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("permission denied to disable the foreign keys of table \"%s\"", get_rel_name(relid))));
-	foreach_ptr(HtableStoredTrigger, trigger,
-				sub->subtype == AT_DisableTrigUser ? htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX) : NIL)
+	if (sub->subtype != AT_DisableTrigUser)
+		return;
+	foreach_ptr(HtableStoredTrigger, trigger, htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX))
 		(void) htable_run_sql(relid, psprintf("ALTER TABLE %s ENABLE TRIGGER %s", htable_fkey_table_sql(relid),
 											  quote_identifier(trigger->name)));
 }
@@ -498,7 +518,9 @@ check_subcommands(const AlterTableStmt *stmt)
 	Oid			relid = RangeVarGetRelid(stmt->relation, NoLock, true);
 	List	   *keys = OidIsValid(relid) ? htable_fkeys_of_table(relid) : NIL;
 
-	foreach_node(AlterTableCmd, cmd, keys != NIL ? stmt->cmds : NIL)
+	if (keys == NIL)
+		return;
+	foreach_node(AlterTableCmd, cmd, stmt->cmds)
 	{
 		keep_triggers_enabled(cmd, relid);
 		foreach_ptr(const HtableForeignKey, key, keys)
@@ -521,8 +543,9 @@ check_handmade_trigger(const char *name)
 	List	   *seen = NIL;
 	Oid			owner = InvalidOid;
 
-	foreach_ptr(const HtableStoredTrigger, trigger,
-				htable_is_key_trigger(name) ? htable_stored_key_triggers(InvalidOid, htable_fkey_id_of(name)) : NIL)
+	if (!htable_is_key_trigger(name))
+		return;
+	foreach_ptr(const HtableStoredTrigger, trigger, htable_stored_key_triggers(InvalidOid, htable_fkey_id_of(name)))
 	{
 		(void) htable_check_caller_owns_table(trigger->relid);
 		if (trigger->is_clone || strcmp(trigger->suffix, "_end") == 0)
@@ -542,15 +565,17 @@ static void
 check_handmade_triggers(const Node *stmt)
 {
 	const RenameStmt *rename = (const RenameStmt *) stmt;
-	ListCell   *lc;
 
 	if (IsA(stmt, CreateTrigStmt))
 		check_handmade_trigger(((const CreateTrigStmt *) stmt)->trigname);
 	else if (IsA(stmt, RenameStmt) && rename->renameType == OBJECT_TRIGGER &&
 			 (htable_is_key_trigger(rename->subname) || htable_is_key_trigger(rename->newname)))
 		ereport(ERROR, (errcode(ERRCODE_RESERVED_NAME), errmsg("cannot rename the trigger of a foreign key")));
-	foreach(lc, IsA(stmt, CreateSchemaStmt) ? ((const CreateSchemaStmt *) stmt)->schemaElts : NIL)
-		check_handmade_triggers(lfirst(lc));
+	else if (IsA(stmt, CreateSchemaStmt))
+	{
+		foreach_ptr(const Node, element, ((const CreateSchemaStmt *) stmt)->schemaElts)
+			check_handmade_triggers(element);
+	}
 }
 
 void
@@ -598,16 +623,14 @@ htable_fkeys_on_ddl_event(const EventTriggerData *event)
 static bool
 set_named_keys(const List *keys, const RangeVar *name, bool is_deferred)
 {
-	foreach_oid(oid,
-				name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, false)) :
-				fetch_search_path(true))
+	foreach_oid(schema, htable_schemas_to_search(name, false))
 	{
-		bool		has_constraint = ConstraintNameExists(name->relname, oid);
+		bool		has_constraint = ConstraintNameExists(name->relname, schema);
 		bool		has_key = false;
 
 		foreach_ptr(const HtableForeignKey, key, keys)
 		{
-			if (strcmp(key->name, name->relname) != 0 || get_rel_namespace(key->from.relid) != oid)
+			if (strcmp(key->name, name->relname) != 0 || get_rel_namespace(key->from.relid) != schema)
 				continue;
 			if (is_deferred && !key->is_deferrable)
 				ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),

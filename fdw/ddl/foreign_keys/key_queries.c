@@ -47,8 +47,15 @@ invalidate_triggers(Datum arg, Oid relid)
 	invalidations++;
 	hash_seq_init(&scan, cache);
 	while ((entry = hash_seq_search(&scan)) != NULL)
-		entry->is_current &= OidIsValid(relid) && entry->trigger->key != NULL && relid != entry->trigger->storage &&
-			relid != entry->trigger->key->from.relid && relid != entry->trigger->key->to.relid;
+	{
+		const HtableForeignKey *key = entry->trigger->key;
+
+		/* InvalidOid stands for all relations. */
+		if (!OidIsValid(relid) || key == NULL)
+			entry->is_current = false;
+		else if (relid == entry->trigger->storage || relid == key->from.relid || relid == key->to.relid)
+			entry->is_current = false;
+	}
 }
 
 static void
@@ -67,10 +74,13 @@ free_plans(void *trigger)
 static List *
 row_key_attnums(Oid relid)
 {
-	const HtableMapping *mapping = htable_is_hbase_foreign_table(relid) ? htable_mapping_make(relid) : NULL;
+	const HtableMapping *mapping;
 	List	   *attnums = NIL;
 
-	for (int i = 0; mapping != NULL && i < mapping->nkeys; i++)
+	if (!htable_is_hbase_foreign_table(relid))
+		return NIL;
+	mapping = htable_mapping_make(relid);
+	for (int i = 0; i < mapping->nkeys; i++)
 		attnums = lappend_int(attnums, mapping->keys[i].column->attnum);
 	return attnums;
 }
@@ -83,13 +93,13 @@ load_trigger(Oid oid)
 	HtableFkeyTrigger *trigger = palloc0_object(HtableFkeyTrigger);
 	HtableForeignKey *key;
 	Form_pg_trigger form;
-	ListCell   *lc;
 
 	table_close(catalog, AccessShareLock);
 	if (tuple == NULL)
 		return NULL;
 	form = (Form_pg_trigger) GETSTRUCT(tuple);
-	oid = OidIsValid(form->tgparentid) ? form->tgparentid : oid;
+	if (OidIsValid(form->tgparentid))
+		oid = form->tgparentid;
 	key = trigger->key = htable_load_key(htable_fkey_id_of(NameStr(form->tgname)));
 	if (key == NULL && !htable_fkey_has_referring_table(NameStr(form->tgname)))
 		return trigger;
@@ -101,9 +111,9 @@ load_trigger(Oid oid)
 				 errhint("Restore the key's other table too, or drop the trigger and add the key again.")));
 	trigger->end = oid == key->from.trigger ? &key->from : &key->to;
 	trigger->storage = form->tgrelid;
-	foreach(lc, trigger->end->columns)
+	foreach_node(String, column, trigger->end->columns)
 	{
-		AttrNumber	attnum = get_attnum(trigger->storage, strVal(lfirst(lc)));
+		AttrNumber	attnum = get_attnum(trigger->storage, strVal(column));
 
 		trigger->attnums = lappend_int(trigger->attnums, attnum);
 		trigger->types = lappend_oid(trigger->types, getBaseType(get_atttype(trigger->storage, attnum)));
@@ -176,9 +186,10 @@ column_of(const HtableFkeyEnd *end, int place)
 static char *
 operand_sql(const char *alias, KeyColumn column)
 {
-	return column.type == column.declared_type ? psprintf("%s.%s", alias, column.name) :
-		psprintf("%s.%s::%s", alias, column.name,
-				 format_type_extended(column.type, -1, FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
+	if (column.type == column.declared_type)
+		return psprintf("%s.%s", alias, column.name);
+	return psprintf("%s.%s::%s", alias, column.name,
+					format_type_extended(column.type, -1, FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
 }
 
 /* Returns a comparison of a column without its right side. */
@@ -218,15 +229,19 @@ condition_sql(const HtableFkeyEnd *end, int nrows)
 	for (int i = 0; i < width; i++)
 		comparisons = lappend(comparisons, comparison_sql(ALIAS, column_of(end, i)));
 	initStringInfo(&sql);
+	if (uses_array)
+	{
+		for (int i = 0; i < nrows; i++)
+			appendStringInfo(&sql, "%s$%d", i > 0 ? ", " : "", i + 1);
+		return psprintf("%s ANY (ARRAY[%s])", (char *) linitial(comparisons), sql.data);
+	}
 	for (int i = 0; i < nrows * width; i++)
 	{
-		if (uses_array)
-			appendStringInfo(&sql, "%s$%d", i > 0 ? ", " : "", i + 1);
-		else
-			appendStringInfo(&sql, "%s%s $%d", i == 0 ? "" : i % width == 0 ? " OR " : " AND ",
-							 (char *) list_nth(comparisons, i % width), i + 1);
+		if (i > 0)
+			appendStringInfoString(&sql, i % width == 0 ? " OR " : " AND ");
+		appendStringInfo(&sql, "%s $%d", (char *) list_nth(comparisons, i % width), i + 1);
 	}
-	return uses_array ? psprintf("%s ANY (ARRAY[%s])", (char *) linitial(comparisons), sql.data) : sql.data;
+	return sql.data;
 }
 
 /* Only a list of row keys is locked before it is read.  Rows that an index finds would be read again one by one. */
@@ -255,16 +270,18 @@ query_sql(const HtableFkeyEnd *end, HtableFkeyQuery query, int nrows)
 	int			width = list_length(end->columns);
 	const char *targets = "";
 
-	if (query == HTABLE_KEY_LOCK_REFERENCED)
-		return psprintf("SELECT FROM %s " ALIAS " WHERE %s FOR KEY SHARE", table,
-						nrows > 1 ? condition_by_row_key(end, condition) : condition);
-	if (query == HTABLE_KEY_FIND_REFERRING)
+	if (query == HTABLE_KEY_LOCK_REFERENCED && nrows > 1)
+		condition = condition_by_row_key(end, condition);
+	if (query == HTABLE_KEY_LOCK_REFERENCED || query == HTABLE_KEY_FIND_REFERRING)
 		return psprintf("SELECT FROM %s " ALIAS " WHERE %s FOR KEY SHARE", table, condition);
 	if (query == HTABLE_KEY_DELETE_REFERRING)
 		return psprintf("DELETE FROM %s " ALIAS " WHERE %s", table, condition);
 	for (int i = 0; i < width; i++)
-		targets = psprintf("%s%s%s = %s", targets, i > 0 ? ", " : "", column_of(end, i).name,
-						   query == HTABLE_KEY_SET_NULL ? "NULL" : psprintf("$%d", width + i + 1));
+	{
+		const char *value = query == HTABLE_KEY_SET_NULL ? "NULL" : psprintf("$%d", width + i + 1);
+
+		targets = psprintf("%s%s%s = %s", targets, i > 0 ? ", " : "", column_of(end, i).name, value);
+	}
 	return psprintf("UPDATE %s " ALIAS " SET %s WHERE %s", table, targets, condition);
 }
 
@@ -334,8 +351,12 @@ prepare_query(HtableFkeyTrigger *trigger, const HtableFkeyEnd *target, HtableFke
 		htable_refuse_key(trigger->key->name, reason);
 	/* A new value keeps its domain, or assigning it would check that again as the owner. */
 	for (int i = 0; i < nvalues; i++)
-		types[i] = query == HTABLE_KEY_SET_NEW_VALUES && i >= width ? column_of(trigger->end, i % width).declared_type :
-			list_nth_oid(trigger->types, i % width);
+	{
+		if (query == HTABLE_KEY_SET_NEW_VALUES && i >= width)
+			types[i] = column_of(trigger->end, i % width).declared_type;
+		else
+			types[i] = list_nth_oid(trigger->types, i % width);
+	}
 	if ((plan = SPI_prepare(query_sql(target, query, nrows), nvalues, types)) == NULL)
 		elog(ERROR, "could not prepare a query of foreign key \"%s\"", trigger->key->name);
 	if (nrows == 1)
@@ -357,6 +378,7 @@ htable_run_key_query(HtableFkeyTrigger *trigger, HtableFkeyQuery query, const Li
 	int			nvalues = width * list_length(rows);
 	Caller		caller = begin_as_owner(target->relid);
 	Snapshot	snapshot = InvalidSnapshot;
+	Snapshot	crosscheck = InvalidSnapshot;
 	SPIPlanPtr	plan;
 	Datum	   *values;
 	char	   *nulls;
@@ -370,7 +392,8 @@ htable_run_key_query(HtableFkeyTrigger *trigger, HtableFkeyQuery query, const Li
 	{
 		bool		is_null;
 
-		next = i % width == 0 ? list_nth(rows, i / width) : next;
+		if (i % width == 0)
+			next = list_nth(rows, i / width);
 		values[i] = datumRestore(&next, &is_null);
 		nulls[i] = is_null ? 'n' : ' ';
 	}
@@ -380,9 +403,10 @@ htable_run_key_query(HtableFkeyTrigger *trigger, HtableFkeyQuery query, const Li
 	{
 		CommandCounterIncrement();
 		snapshot = GetLatestSnapshot();
+		crosscheck = GetTransactionSnapshot();
 	}
-	if (SPI_execute_snapshot(plan, values, nulls, snapshot, snapshot != InvalidSnapshot ? GetTransactionSnapshot() :
-							 InvalidSnapshot, false, false, query == HTABLE_KEY_FIND_REFERRING) != results[query])
+	if (SPI_execute_snapshot(plan, values, nulls, snapshot, crosscheck, false, false,
+							 query == HTABLE_KEY_FIND_REFERRING) != results[query])
 		ereport(ERROR, (errmsg("a query of foreign key \"%s\" gave an unexpected result", trigger->key->name),
 						errhint("This is most likely due to a rule having rewritten the query.")));
 	processed = SPI_processed;
@@ -406,14 +430,15 @@ describe_values(const HtableFkeyEnd *end, const List *types, const Datum *values
 	for (int i = 0; i < list_length(end->columns); i++)
 	{
 		const char *name = strVal(list_nth(end->columns, i));
+		const char *separator = i > 0 ? ", " : "";
 		Oid			output;
 
 		if (!may_read_all &&
 			pg_attribute_aclcheck(end->relid, get_attnum(end->relid, name), GetUserId(), ACL_SELECT) != ACLCHECK_OK)
 			return "Key";
 		getTypeOutputInfo(list_nth_oid(types, i), &output, &(bool) {0});
-		names = psprintf("%s%s%s", names, i > 0 ? ", " : "", name);
-		texts = psprintf("%s%s%s", texts, i > 0 ? ", " : "", OidOutputFunctionCall(output, values[i]));
+		names = psprintf("%s%s%s", names, separator, name);
+		texts = psprintf("%s%s%s", texts, separator, OidOutputFunctionCall(output, values[i]));
 	}
 	return psprintf("Key (%s)=(%s)", names, texts);
 }
@@ -432,11 +457,18 @@ raise_violation(const HtableForeignKey *key, const HtableFkeyEnd *end, const cha
 						referring, key->name),
 				 errdetail("%s is not present in table \"%s\".", shown, referenced),
 				 errtableconstraint(rel, key->name)));
+	if (restricts)
+		ereport(ERROR,
+				(errcode(ERRCODE_RESTRICT_VIOLATION),
+				 errmsg("update or delete on table \"%s\" violates RESTRICT setting of foreign key constraint \"%s\" "
+						"on table \"%s\"", referenced, key->name, referring),
+				 errdetail("%s is referenced from table \"%s\".", shown, referring),
+				 errtableconstraint(rel, key->name)));
 	ereport(ERROR,
-			(errcode(restricts ? ERRCODE_RESTRICT_VIOLATION : ERRCODE_FOREIGN_KEY_VIOLATION),
-			 errmsg("update or delete on table \"%s\" violates %sforeign key constraint \"%s\" on table \"%s\"",
-					referenced, restricts ? "RESTRICT setting of " : "", key->name, referring),
-			 errdetail("%s is %sreferenced from table \"%s\".", shown, restricts ? "" : "still ", referring),
+			(errcode(ERRCODE_FOREIGN_KEY_VIOLATION),
+			 errmsg("update or delete on table \"%s\" violates foreign key constraint \"%s\" on table \"%s\"",
+					referenced, key->name, referring),
+			 errdetail("%s is still referenced from table \"%s\".", shown, referring),
 			 errtableconstraint(rel, key->name)));
 }
 

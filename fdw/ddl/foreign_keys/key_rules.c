@@ -39,16 +39,17 @@ why_declaration_has_no_keys(const HtableMapping *table)
 	const HtableTableOptions *options = table->options;
 	bool		accepts_partial_reads = options->partial_reads != HTABLE_PARTIAL_READS_ERROR &&
 		!htable_ignores_reported_permissions(table);
+	bool		shows_current_rows = options->as_of == NULL && !options->raw;
+	bool		has_application_indexes = options->indexes != NULL && table->own_indexes == NIL;
 
 	if (!options->exclusive)
 		return "lacks the option \"exclusive\"";
 	if (options->write_mode != HTABLE_WRITE_TRANSACTION || options->insert_mode != HTABLE_INSERT_MODE_INSERT)
 		return "needs write_mode \"transaction\" and insert_mode \"insert\"";
-	if (options->shape != HTABLE_SHAPE_ROW || table->nkeys == 0 || !options->can->writes || options->as_of != NULL ||
-		options->raw)
+	if (options->shape != HTABLE_SHAPE_ROW || table->nkeys == 0 || !options->can->writes || !shows_current_rows)
 		return "does not show the current rows by their row keys";
 	if (options->row_ttl > 0 || options->on_bad_key != HTABLE_ON_BAD_ERROR || accepts_partial_reads ||
-		(options->indexes != NULL && table->own_indexes == NIL))
+		has_application_indexes)
 		return "may hide rows by row_ttl, on_bad_key, partial_reads or an application's indexes";
 	for (int i = 0; i < table->natts; i++)
 	{
@@ -78,7 +79,9 @@ htable_why_table_cannot_have_keys(Oid relid)
 		reason = why_declaration_has_no_keys(htable_mapping_make(storage));
 	else if (get_rel_relkind(storage) != RELKIND_RELATION)
 		reason = "is neither an ordinary table nor in HBase";
-	return reason != NULL ? psprintf("Table \"%s\" %s.", get_rel_name(relid), reason) : NULL;
+	if (reason == NULL)
+		return NULL;
+	return psprintf("Table \"%s\" %s.", get_rel_name(relid), reason);
 }
 
 static List *
@@ -100,10 +103,14 @@ columns_of_local_index(Oid index)
 static List *
 unique_row_key(Oid relid)
 {
-	const HtableUniqueKey *key = htable_is_hbase_foreign_table(relid) ?
-		htable_describe_unique_row_key(relid, true) : NULL;
+	const HtableUniqueKey *key;
 
-	return key != NULL && key->obstacle == NULL ? key->names : NIL;
+	if (!htable_is_hbase_foreign_table(relid))
+		return NIL;
+	key = htable_describe_unique_row_key(relid, true);
+	if (key == NULL || key->obstacle != NULL)
+		return NIL;
+	return key->names;
 }
 
 static bool
@@ -117,18 +124,26 @@ htable_fkey_has_unique_index(const HtableForeignKey *key, const char *without)
 {
 	Oid			storage = htable_fkey_storage(key->to.relid);
 	bool		is_found = are_same_columns(unique_row_key(storage), key->to.columns);
+	List	   *local_indexes;
 
-	foreach_ptr(const HtableIndexDefinition, index,
-				htable_is_hbase_foreign_table(storage) ? htable_load_index_definitions(storage) : NIL)
-		is_found |= index->is_unique && !index->is_invalid && strcmp(index->name, without) != 0 &&
-			!htable_index_is_computed(index) && are_same_columns(as_strings(index->columns), key->to.columns);
-	foreach_oid(oid,
-				is_found ? NIL :
-				htable_query_oids(storage, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indisunique "
-				"AND indisvalid AND indimmediate AND NOT indisexclusion AND indpred IS NULL "
-				"AND indexprs IS NULL"))
-		is_found |= strcmp(get_rel_name(oid), without) != 0 &&
-			are_same_columns(columns_of_local_index(oid), key->to.columns);
+	if (htable_is_hbase_foreign_table(storage))
+	{
+		foreach_ptr(const HtableIndexDefinition, index, htable_load_index_definitions(storage))
+		{
+			if (!index->is_unique || index->is_invalid || strcmp(index->name, without) == 0)
+				continue;
+			is_found |= !htable_index_is_computed(index) &&
+				are_same_columns(as_strings(index->columns), key->to.columns);
+		}
+	}
+	if (is_found)
+		return true;
+	local_indexes = htable_query_oids(storage, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indisunique "
+									  "AND indisvalid AND indimmediate AND NOT indisexclusion AND indpred IS NULL "
+									  "AND indexprs IS NULL");
+	foreach_oid(index, local_indexes)
+		is_found |= strcmp(get_rel_name(index), without) != 0 &&
+			are_same_columns(columns_of_local_index(index), key->to.columns);
 	return is_found;
 }
 
@@ -139,7 +154,11 @@ static Oid
 family_of_type(Oid type)
 {
 	type = getBaseType(type);
-	return type == INT2OID || type == INT4OID ? INT8OID : type == VARCHAROID ? TEXTOID : type;
+	if (type == INT2OID || type == INT4OID)
+		return INT8OID;
+	if (type == VARCHAROID)
+		return TEXTOID;
+	return type;
 }
 
 static FormData_pg_attribute
@@ -160,11 +179,11 @@ attribute_of(const HtableFkeyEnd *end, int place)
 static const char *
 why_cell_is_shared(const HtableMapping *table, const HtableFkeyEnd *end)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_fkey_storage(end->relid) == table->relid ? end->columns : NIL)
+	if (htable_fkey_storage(end->relid) != table->relid)
+		return NULL;
+	foreach_node(String, name, end->columns)
 	{
-		const HtableColumn *column = htable_mapping_column(table, get_attnum(table->relid, strVal(lfirst(lc))));
+		const HtableColumn *column = htable_mapping_column(table, get_attnum(table->relid, strVal(name)));
 
 		if (column != NULL && htable_column_has_alias(table, column))
 			return psprintf("Another column shows the same cell as column \"%s\".", column->name);
@@ -257,9 +276,10 @@ static bool
 name_is_taken(Oid relid, const char *name)
 {
 	Oid			storage = htable_fkey_storage(relid);
-	const HtableIndexDefinition *index = !htable_is_hbase_foreign_table(storage) ? NULL :
-		htable_index_definition_named(htable_load_index_definitions(storage), name);
+	const HtableIndexDefinition *index = NULL;
 
+	if (htable_is_hbase_foreign_table(storage))
+		index = htable_index_definition_named(htable_load_index_definitions(storage), name);
 	return ConstraintNameIsUsed(CONSTRAINT_RELATION, relid, name) || htable_fkey_named(relid, name) != NULL ||
 		(index != NULL && index->is_constraint);
 }
@@ -295,17 +315,18 @@ primary_key_columns(Oid relid)
 										  "AND indisprimary");
 	List	   *columns = index != NIL ? columns_of_local_index(linitial_oid(index)) : unique_row_key(relid);
 	List	   *reordered = NIL;
-	ListCell   *lc;
+	List	   *positions;
 
 	if (columns == NIL)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
 						errmsg("there is no primary key for referenced table \"%s\"", get_rel_name(relid))));
-	foreach(lc, htable_query_oids(relid, "SELECT jsonb_array_elements_text(option_value::jsonb #> "
+	positions = htable_query_oids(relid, "SELECT jsonb_array_elements_text(option_value::jsonb #> "
 								  "'{constraint,columns}') FROM pg_foreign_table, pg_options_to_table(ftoptions) "
-								  "WHERE ftrelid = $1 AND option_name = 'local_definition'"))
+								  "WHERE ftrelid = $1 AND option_name = 'local_definition'");
+	foreach_oid(position, positions)
 	{
-		if (lfirst_oid(lc) >= 1 && lfirst_oid(lc) <= list_length(columns))
-			reordered = lappend(reordered, list_nth(columns, (int) lfirst_oid(lc) - 1));
+		if (position >= 1 && position <= list_length(columns))
+			reordered = lappend(reordered, list_nth(columns, (int) position - 1));
 	}
 	return are_same_columns(columns, reordered) ? reordered : columns;
 }
@@ -369,17 +390,18 @@ htable_warn_if_referenced_rows_expire(const HtableForeignKey *key)
 static bool
 split_row_key_alike(const HtableMapping *a, const HtableMapping *b)
 {
-	bool		are_alike = a->nkeys == b->nkeys;
-
-	for (int i = 0; are_alike && i < a->nkeys; i++)
+	if (a->nkeys != b->nkeys)
+		return false;
+	for (int i = 0; i < a->nkeys; i++)
 	{
 		const HtableKeyPart *x = &a->keys[i];
 		const HtableKeyPart *y = &b->keys[i];
+		bool		end_alike = x->end == y->end && x->length == y->length && x->length_prefix == y->length_prefix;
 
-		are_alike = x->column->attnum == y->column->attnum && x->end == y->end && x->length == y->length &&
-			x->length_prefix == y->length_prefix && rc_bytes_equal(x->terminator, y->terminator);
+		if (x->column->attnum != y->column->attnum || !end_alike || !rc_bytes_equal(x->terminator, y->terminator))
+			return false;
 	}
-	return are_alike;
+	return true;
 }
 
 /* The value of a key part depends on where the other parts end. */
@@ -447,15 +469,16 @@ prepare_hbase_table(Oid relid)
 	const HtableMapping *table = htable_mapping_make(relid);
 	HtableConnection *connection = connect_as_owner(table);
 
-	foreach_oid(oid, htable_foreign_tables_naming(table->serverid, table->table_name))
+	foreach_oid(writer, htable_foreign_tables_naming(table->serverid, table->table_name))
 	{
-		if (htable_is_writable(oid))
-			LockRelationOid(oid, ShareLock);
+		if (htable_is_writable(writer))
+			LockRelationOid(writer, ShareLock);
 	}
 	if (htable_may_be_phoenix_table(table) && htable_phoenix_definition(connection, table->table_name, NULL) != NULL)
 		return psprintf("Apache Phoenix has table \"%s\".", table->relname);
-	return htable_expiring_family(table, htable_fetch_families(connection, table->table_name)) != NULL ?
-		psprintf("A column family of table \"%s\" has a TTL.", table->relname) : NULL;
+	if (htable_expiring_family(table, htable_fetch_families(connection, table->table_name)) != NULL)
+		return psprintf("A column family of table \"%s\" has a TTL.", table->relname);
+	return NULL;
 }
 
 static void
@@ -467,9 +490,12 @@ prepare_table(const HtableForeignKey *key, Oid relid)
 
 	(void) htable_check_caller_owns_table(storage);
 	LockRelationOid(storage, ShareRowExclusiveLock);
-	if ((reason = htable_why_table_cannot_have_keys(relid)) != NULL ||
-		(is_in_hbase && (reason = why_cells_are_shared(htable_mapping_make(storage), key)) != NULL) ||
-		(is_in_hbase && (reason = prepare_hbase_table(storage)) != NULL))
+	reason = htable_why_table_cannot_have_keys(relid);
+	if (reason == NULL && is_in_hbase)
+		reason = why_cells_are_shared(htable_mapping_make(storage), key);
+	if (reason == NULL && is_in_hbase)
+		reason = prepare_hbase_table(storage);
+	if (reason != NULL)
 		htable_refuse_key(key->name, reason);
 	if (is_in_hbase)
 		htable_pin_exclusive_options(storage);

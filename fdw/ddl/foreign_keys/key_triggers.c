@@ -90,7 +90,9 @@ static void
 read_end(HtableFkeyEnd *end, const HtableStoredTrigger *trigger)
 {
 	*end = (HtableFkeyEnd) {trigger->relid, NIL, trigger->oid};
-	foreach_node(Var, var, trigger->condition != NULL ? pull_var_clause(stringToNode(trigger->condition), 0) : NIL)
+	if (trigger->condition == NULL)
+		return;
+	foreach_node(Var, var, pull_var_clause(stringToNode(trigger->condition), 0))
 	{
 		AttrNumber	attnum = var->varattno;
 		char	   *name = attnum > 0 ? get_attname(end->relid, attnum, true) : NULL;
@@ -120,17 +122,22 @@ htable_load_key(const char *id)
 	Oid			function = htable_fkey_function();
 	int			ends = 0;
 
+	if (strlen(id) != HTABLE_KEY_ID_LENGTH)
+		return NULL;
 	key->id = pstrdup(id);
-	foreach_ptr(const HtableStoredTrigger, trigger,
-				strlen(id) == HTABLE_KEY_ID_LENGTH ? htable_stored_key_triggers(InvalidOid, id) : NIL)
+	foreach_ptr(const HtableStoredTrigger, trigger, htable_stored_key_triggers(InvalidOid, id))
 	{
 		bool		refers = strcmp(trigger->suffix, "_from") == 0;
 
 		if (trigger->is_clone || trigger->function != function || (!refers && strcmp(trigger->suffix, "_to") != 0))
 			continue;
-		read_end(refers ? &key->from : &key->to, trigger);
 		if (refers)
+		{
+			read_end(&key->from, trigger);
 			read_arguments(key, trigger->arguments);
+		}
+		else
+			read_end(&key->to, trigger);
 		ends++;
 	}
 	if (ends != 2 || key->name == NULL || key->to.columns == NIL ||
@@ -148,9 +155,14 @@ htable_fkeys_of_table(Oid relid)
 	foreach_ptr(const HtableStoredTrigger, trigger, htable_stored_key_triggers(relid, HTABLE_KEY_TRIGGER_PREFIX))
 	{
 		bool		refers = strcmp(trigger->suffix, "_from") == 0;
-		bool		is_wanted = OidIsValid(relid) ? strcmp(trigger->suffix, "_end") != 0 : refers && !trigger->is_clone;
-		HtableForeignKey *key = is_wanted ? htable_load_key(htable_fkey_id_of(trigger->name)) : NULL;
+		HtableForeignKey *key;
 
+		if (strcmp(trigger->suffix, "_end") == 0)
+			continue;
+		/* Among the triggers of all tables, one stands for each key. */
+		if (!OidIsValid(relid) && (!refers || trigger->is_clone))
+			continue;
+		key = htable_load_key(htable_fkey_id_of(trigger->name));
 		if (key != NULL && (refers || key->from.relid != key->to.relid))
 			keys = lappend(keys, key);
 	}
@@ -160,7 +172,9 @@ htable_fkeys_of_table(Oid relid)
 HtableForeignKey *
 htable_fkey_named(Oid relid, const char *name)
 {
-	foreach_ptr(HtableForeignKey, key, OidIsValid(relid) ? htable_fkeys_of_table(relid) : NIL)
+	if (!OidIsValid(relid))
+		return NULL;
+	foreach_ptr(HtableForeignKey, key, htable_fkeys_of_table(relid))
 	{
 		if (key->from.relid == relid && strcmp(key->name, name) == 0)
 			return key;
@@ -179,9 +193,19 @@ htable_fkey_table_sql(Oid relid)
 const char *
 htable_fkey_action_sql(char action)
 {
-	return action == FKCONSTR_ACTION_CASCADE ? "CASCADE" : action == FKCONSTR_ACTION_SETNULL ? "SET NULL" :
-		action == FKCONSTR_ACTION_SETDEFAULT ? "SET DEFAULT" : action == FKCONSTR_ACTION_RESTRICT ? "RESTRICT" :
-		"NO ACTION";
+	switch (action)
+	{
+		case FKCONSTR_ACTION_CASCADE:
+			return "CASCADE";
+		case FKCONSTR_ACTION_SETNULL:
+			return "SET NULL";
+		case FKCONSTR_ACTION_SETDEFAULT:
+			return "SET DEFAULT";
+		case FKCONSTR_ACTION_RESTRICT:
+			return "RESTRICT";
+		default:
+			return "NO ACTION";
+	}
 }
 
 static char *
@@ -198,18 +222,28 @@ join_columns(const HtableFkeyEnd *end, const char *separator)
 static const char *
 action_clause(const char *event, char action)
 {
-	return action == FKCONSTR_ACTION_NOACTION ? "" : psprintf(" ON %s %s", event, htable_fkey_action_sql(action));
+	if (action == FKCONSTR_ACTION_NOACTION)
+		return "";
+	return psprintf(" ON %s %s", event, htable_fkey_action_sql(action));
 }
 
 /* The text is that of pg_get_constraintdef, but always with the schema. */
 char *
 htable_fkey_definition_sql(const HtableForeignKey *key)
 {
-	return psprintf("FOREIGN KEY (%s) REFERENCES %s(%s)%s%s%s%s%s", join_columns(&key->from, ", "),
-					htable_fkey_table_sql(key->to.relid), join_columns(&key->to, ", "),
-					action_clause("UPDATE", key->on_update), action_clause("DELETE", key->on_delete),
-					key->is_deferrable ? " DEFERRABLE" : "", key->is_deferred ? " INITIALLY DEFERRED" : "",
-					key->is_valid ? "" : " NOT VALID");
+	StringInfoData sql;
+
+	initStringInfo(&sql);
+	appendStringInfo(&sql, "FOREIGN KEY (%s) REFERENCES %s(%s)%s%s", join_columns(&key->from, ", "),
+					 htable_fkey_table_sql(key->to.relid), join_columns(&key->to, ", "),
+					 action_clause("UPDATE", key->on_update), action_clause("DELETE", key->on_delete));
+	if (key->is_deferrable)
+		appendStringInfoString(&sql, " DEFERRABLE");
+	if (key->is_deferred)
+		appendStringInfoString(&sql, " INITIALLY DEFERRED");
+	if (!key->is_valid)
+		appendStringInfoString(&sql, " NOT VALID");
+	return sql.data;
 }
 
 /* Returns (referring_table, key_name, referenced_table, is_valid, definition) for all keys. */
@@ -269,18 +303,21 @@ void
 htable_store_key(const HtableForeignKey *key)
 {
 	Oid			referenced = htable_fkey_storage(key->to.relid);
+	List	   *tables;
 
 	Assert(key->from.columns != NIL && list_length(key->from.columns) == list_length(key->to.columns));
 	htable_store_key_arguments(key);
 	(void) create_trigger(key->to.relid, key->id, "_to",
 						  psprintf("DELETE OR UPDATE ON t FOR EACH ROW WHEN (OLD.%s IS NOT NULL)",
 								   join_columns(&key->to, " IS NOT NULL AND OLD.")), "");
-	foreach_oid(oid,
-				list_concat_unique_oid(NIL, list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid),
-				key->to.relid, referenced)))
-		(void) create_trigger(oid, key->id, "_end",
-							  oid == referenced && get_rel_relkind(referenced) == RELKIND_RELATION ?
-							  "INSERT OR UPDATE OR DELETE OR TRUNCATE ON t" : "INSERT OR UPDATE OR DELETE ON t", "");
+	tables = list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid), key->to.relid, referenced);
+	foreach_oid(relid, list_concat_unique_oid(NIL, tables))
+	{
+		if (relid == referenced && get_rel_relkind(referenced) == RELKIND_RELATION)
+			(void) create_trigger(relid, key->id, "_end", "INSERT OR UPDATE OR DELETE OR TRUNCATE ON t", "");
+		else
+			(void) create_trigger(relid, key->id, "_end", "INSERT OR UPDATE OR DELETE ON t", "");
+	}
 }
 
 /* ---- dropping ---- */
@@ -354,8 +391,8 @@ htable_drop_key_constraint(const HtableForeignKey *key, Oid constraint)
 {
 	lock_for_drop(key->from.relid);
 	lock_for_drop(key->to.relid);
-	foreach_oid(oid, htable_query_oids(constraint, "SELECT oid FROM pg_trigger WHERE tgconstraint = $1"))
-		delete_object(TriggerRelationId, Anum_pg_trigger_oid, oid);
+	foreach_oid(trigger, htable_query_oids(constraint, "SELECT oid FROM pg_trigger WHERE tgconstraint = $1"))
+		delete_object(TriggerRelationId, Anum_pg_trigger_oid, trigger);
 	delete_object(ConstraintRelationId, Anum_pg_constraint_oid, constraint);
 	CommandCounterIncrement();
 }
