@@ -64,7 +64,9 @@ may_be_source(const HtableSample *sample, const HtableEvidence *evidence)
 	/* The option "derived" takes text only in UTF8. */
 	if (class->type == RC_VALUE_UNKNOWN && GetDatabaseEncoding() != PG_UTF8)
 		return false;
-	return evidence->text ? is_spelled_as_stored : is_integer(evidence) && class->form == RC_FORM_BINARY;
+	if (evidence->text)
+		return is_spelled_as_stored;
+	return is_integer(evidence) && class->form == RC_FORM_BINARY;
 }
 
 static char *
@@ -186,7 +188,10 @@ try_md5(const HtableSample *sample, const Source *source, Derivation derivation)
 	}
 	head = palloc0(sizeof(HtableDerivedHead));
 	head->is_text = is_hex;
-	head->expression = psprintf(is_hex ? "md5(%s)" : "decode(md5(%s), 'hex')", source->sql);
+	if (is_hex)
+		head->expression = psprintf("md5(%s)", source->sql);
+	else
+		head->expression = psprintf("decode(md5(%s), 'hex')", source->sql);
 	if (length < whole)
 		head->expression = psprintf("substr(%s, 1, %zu)", head->expression, length);
 	for (int64 i = 0; i < keys->values; i++)
@@ -288,7 +293,9 @@ try_single(const HtableSample *sample, const Source *source)
 	if (head != NULL)
 		return head;
 	head = try_reversal(source);
-	padded = is_integer(&source->first->evidence) ? try_padded_reversal(source) : NULL;
+	if (!is_integer(&source->first->evidence))
+		return head;
+	padded = try_padded_reversal(source);
 
 	/* Padding that lengthens no sampled value has no evidence. */
 	if (padded == NULL || (head != NULL && padded->values.min_length == head->values.min_length))
@@ -301,10 +308,14 @@ try_single(const HtableSample *sample, const Source *source)
 HtableDerivedHead *
 htable_find_derived_head(const HtableDeclaration *declaration)
 {
-	List	   *sources = declaration->shape == HTABLE_SHAPE_ROW ? single_sources(declaration) : NIL;
-	int			npaired = Min(list_length(sources), MAX_PAIRED_SOURCES);
+	List	   *sources;
+	int			npaired;
 	HtableDerivedHead *head = NULL;
 
+	if (declaration->shape != HTABLE_SHAPE_ROW)
+		return NULL;
+	sources = single_sources(declaration);
+	npaired = Min(list_length(sources), MAX_PAIRED_SOURCES);
 	for (int i = 0; i < list_length(sources) && head == NULL; i++)
 		head = try_single(declaration->sample, list_nth(sources, i));
 	for (int i = 0; i < npaired; i++)

@@ -262,7 +262,9 @@ cut_around_long(const HtableEvidence *keys, Place from, Place to)
 		return NIL;
 	parts = lappend(parts, part);
 	tails = bytes_between(keys, to, value_end);
-	return tails.max_length == 0 ? parts : lappend(parts, suggest_part(&tails));
+	if (tails.max_length > 0)
+		parts = lappend(parts, suggest_part(&tails));
+	return parts;
 }
 
 static List *
@@ -296,8 +298,11 @@ cut_keys(const HtableEvidence *keys)
 static int
 delimiter_behind(const HtableDerivedHead *head)
 {
-	int			delimiter = head->rests.min_length > 1 ? leading_delimiter(&head->rests) : -1;
+	int			delimiter;
 
+	if (head->rests.min_length <= 1)
+		return -1;
+	delimiter = leading_delimiter(&head->rests);
 	if (delimiter < 0 || !head->is_text)
 		return delimiter;
 	for (const rc_bytes *value = head->values.seen; value < head->values.seen + head->values.values; value++)
@@ -367,7 +372,9 @@ suggest_parts(const HtableDeclaration *declaration)
 	whole = suggest_long(keys);
 	if (whole != NULL && keys->class.type == RC_VALUE_UNKNOWN)
 		return list_make1(whole);
-	parts = is_one_value ? NIL : cut_keys(keys);
+	if (is_one_value)
+		return NIL;
+	parts = cut_keys(keys);
 	return list_length(parts) > 1 ? parts : NIL;
 }
 

@@ -117,6 +117,7 @@ static List *
 text_data_columns(List *candidates, const HtableSampledFamily *family, bool is_dense_family)
 {
 	bool		is_cut = family->is_cut && !family->has_binary_data;
+	int			max_frequent = is_cut ? MIN_SAME_TYPE_QUALIFIERS_FOR_MAP : MaxHeapAttributeNumber;
 	List	   *all = NIL;
 	List	   *data = NIL;
 	List	   *data_or_rare = NIL;
@@ -136,15 +137,16 @@ text_data_columns(List *candidates, const HtableSampledFamily *family, bool is_d
 		if (is_id || !is_dense(column, family))
 			data_or_sparse = lappend(data_or_sparse, column);
 	}
-	if (list_length(all) - list_length(data_or_rare) >
-		(is_cut ? MIN_SAME_TYPE_QUALIFIERS_FOR_MAP : MaxHeapAttributeNumber))
+	if (list_length(all) - list_length(data_or_rare) > max_frequent)
 		return all;
 	if (list_length(data_or_sparse) - list_length(data) >= MIN_SPARSE_QUALIFIERS_FOR_MAP)
 		return data_or_sparse;
 	if (list_length(data_or_rare) > list_length(data) &&
 		list_length(data_or_rare) >= MIN_SAME_TYPE_QUALIFIERS_FOR_MAP && columns_have_common_type(data_or_rare))
 		return data_or_rare;
-	return list_length(data) >= MIN_ID_QUALIFIERS_FOR_MAP ? data : is_cut ? all : NIL;
+	if (list_length(data) >= MIN_ID_QUALIFIERS_FOR_MAP)
+		return data;
+	return is_cut ? all : NIL;
 }
 
 static void
@@ -163,10 +165,9 @@ htable_find_data_columns(const HtableSample *sample, HtableSampledFamily *family
 	int			dense = 0;
 	bool		is_dense_family;
 	bool		numbers_columns;
-	ListCell   *lc;
 
-	foreach(lc, all)
-		dense += is_dense(lfirst(lc), family);
+	foreach_ptr(const HtableSampledColumn, column, all)
+		dense += is_dense(column, family);
 	is_dense_family = family->rows > 1 && dense * 2 > list_length(all);
 	numbers_columns = sample->is_phoenix || (is_dense_family && list_length(all) <= HTABLE_FEW_QUALIFIERS);
 	foreach_ptr(HtableSampledColumn, column, all)

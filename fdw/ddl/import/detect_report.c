@@ -71,7 +71,9 @@ report_detected_column_type(TypeDetectionReport *report, const char *name, const
 	propose_declined_type(report, name, evidence);
 	if (evidence->values == 0 || ++report->columns > MAX_COLUMNS_IN_NOTICE)
 		return;
-	appendStringInfo(&report->lines, "%s%s %s: %s", report->columns > 1 ? "\n" : "", quote_identifier(name),
+	if (report->columns > 1)
+		appendStringInfoChar(&report->lines, '\n');
+	appendStringInfo(&report->lines, "%s %s: %s", quote_identifier(name),
 					 format_type_be(get_atttype(report->relid, attnum)), htable_evidence_example(evidence));
 	if (class->doubt != NULL)
 		appendStringInfo(&report->lines, " (%s)", class->doubt);

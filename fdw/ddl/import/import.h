@@ -35,9 +35,11 @@ typedef struct HtableImport
 static inline const char *
 htable_import_collate_clause(const HtableImportOptions *options, bool may_be_ascii_key)
 {
+	bool		uses_c = options->collation == HTABLE_IMPORT_COLLATION_C;
+
 	if (options->collation == HTABLE_IMPORT_COLLATION_AUTO)
-		return may_be_ascii_key && !htable_collation_is_bytewise(DEFAULT_COLLATION_OID) ? HTABLE_COLLATE_C : "";
-	return options->collation == HTABLE_IMPORT_COLLATION_C ? HTABLE_COLLATE_C : "";
+		uses_c = may_be_ascii_key && !htable_collation_is_bytewise(DEFAULT_COLLATION_OID);
+	return uses_c ? HTABLE_COLLATE_C : "";
 }
 
 /* ---- import.c ---- */

@@ -14,8 +14,9 @@
 char *
 htable_import_case(HtableImportCase name_case, const char *identifier)
 {
-	return name_case == HTABLE_CASE_LOWER ?
-		downcase_identifier(identifier, strlen(identifier), false, false) : pstrdup(identifier);
+	if (name_case == HTABLE_CASE_LOWER)
+		return downcase_identifier(identifier, strlen(identifier), false, false);
+	return pstrdup(identifier);
 }
 
 char *
@@ -93,17 +94,28 @@ find_similar_table_name(const char *name, List *offered)
 {
 	const char *separator = strpbrk(name, ":.");
 	const char *closest = NULL;
-	ListCell   *lc;
 
-	foreach(lc, offered)
+	foreach_ptr(const char, table, offered)
 	{
-		if (strcmp(lfirst(lc), name) == 0)
+		if (strcmp(table, name) == 0)
 			return name;
-		if (pg_strcasecmp(lfirst(lc), name) == 0 ||
-			(separator != NULL && pg_strcasecmp(lfirst(lc), separator + 1) == 0))
-			closest = lfirst(lc);
+		if (pg_strcasecmp(table, name) == 0 || (separator != NULL && pg_strcasecmp(table, separator + 1) == 0))
+			closest = table;
 	}
 	return closest;
+}
+
+/* Adds a hint, if there is one, to the ereport about a name that matches no table. */
+static int
+errhint_unmatched_name(const char *name, const char *closest, const List *offered)
+{
+	if (closest != NULL)
+		return errhint("Perhaps you meant %s.", quote_identifier(closest));
+	if (strchr(name, ':') != NULL)
+		return errhint("Give the namespace as the remote schema, and the table without it.");
+	if (list_length(offered) == 1)
+		return errhint("Its only table is %s.", quote_identifier(linitial(offered)));
+	return 0;
 }
 
 void
@@ -119,11 +131,7 @@ htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offere
 		ereport(NOTICE,
 				(errmsg("\"%s\" in %s matches no table of remote schema \"%s\"", name,
 						stmt->list_type == FDW_IMPORT_SCHEMA_EXCEPT ? "EXCEPT" : "LIMIT TO", stmt->remote_schema),
-				 closest != NULL ? errhint("Perhaps you meant %s.", quote_identifier(closest)) :
-				 strchr(name, ':') != NULL ?
-				 errhint("Give the namespace as the remote schema, and the table without it.") :
-				 list_length(offered) == 1 ? errhint("Its only table is %s.", quote_identifier(linitial(offered))) :
-				 0));
+				 errhint_unmatched_name(name, closest, offered)));
 	}
 }
 

@@ -43,9 +43,10 @@ htable_evidence_allow_for_postgres(const HtableSample *sample, HtableEvidence *e
 		!(sample->is_moved || may_be_in_encoding_postgres(evidence)))
 		return;
 	evidence->declined = (rc_value_class) {0};
-	evidence->class = (rc_value_class) {
-		.form = evidence->text ? RC_FORM_TEXT : RC_FORM_BINARY,.doubt = evidence->text ? NULL : POSTGRES_DOUBT
-	};
+	if (evidence->text)
+		evidence->class = (rc_value_class) {.form = RC_FORM_TEXT};
+	else
+		evidence->class = (rc_value_class) {.form = RC_FORM_BINARY,.doubt = POSTGRES_DOUBT};
 }
 
 /* In encoding "postgres" no row key is text, since even a string ends with a zero byte. */
