@@ -149,7 +149,9 @@ htable_backup_is_complete(const HtableBackup *backup)
 static inline TimestampTz
 htable_backup_expires_at(const HtableBackup *backup)
 {
-	return backup->end != NULL && backup->end->expires_at != 0 ? backup->end->expires_at : backup->start->expires_at;
+	if (backup->end != NULL && backup->end->expires_at != 0)
+		return backup->end->expires_at;
+	return backup->start->expires_at;
 }
 
 /* Returns the name of a backup's snapshot of an HBase table, or NULL. */

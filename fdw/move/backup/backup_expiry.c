@@ -47,10 +47,13 @@ drop_snapshot(void *arg)
 	rc_status	status;
 	rc_error	err;
 
-	foreach_oid(oid, OidIsValid(serverid) ? NIL : htable_backup_marked_relations())
+	if (!OidIsValid(serverid))
 	{
-		if (htable_identity_read(htable_backup_identity_of(oid)).cluster == event->cluster)
-			serverid = GetForeignServerIdByRelId(oid);
+		foreach_oid(relid, htable_backup_marked_relations())
+		{
+			if (htable_identity_read(htable_backup_identity_of(relid)).cluster == event->cluster)
+				serverid = GetForeignServerIdByRelId(relid);
+		}
 	}
 	if (!OidIsValid(serverid))
 		serverid = get_foreign_server_oid(event->server_name, false);
@@ -65,8 +68,6 @@ drop_snapshot(void *arg)
 static void
 drop_backup(Relation base, const HtableBackup *backup)
 {
-	ListCell   *lc;
-
 	foreach_ptr(HtableBackupEvent, event, backup->snapshots)
 	{
 		ErrorData  *error = htable_attempt(drop_snapshot, event, true);
@@ -80,8 +81,8 @@ drop_backup(Relation base, const HtableBackup *backup)
 				 errdetail_internal("%s", htable_redo_error_text(error))));
 		return;
 	}
-	foreach(lc, backup->snapshots)
-		delete_event(base, lfirst(lc));
+	foreach_ptr(HtableBackupEvent, event, backup->snapshots)
+		delete_event(base, event);
 	delete_event(base, backup->start);
 	if (backup->end != NULL)
 		delete_event(base, backup->end);
@@ -115,8 +116,9 @@ htable_backup_remove_failed(const char *running)
 static int64
 ttl_of(const HtableBackupEvent *start)
 {
-	return start->expires_at != 0 && IS_VALID_TIMESTAMP(start->expires_at) ?
-		Max(start->expires_at - start->logged_at, 0) : -1;
+	if (start->expires_at == 0 || !IS_VALID_TIMESTAMP(start->expires_at))
+		return -1;
+	return Max(start->expires_at - start->logged_at, 0);
 }
 
 void
@@ -124,10 +126,12 @@ htable_backup_begin_ttl(Relation base)
 {
 	const HtableBackup *newest = NULL;
 	Snapshot	snapshot;
-	ListCell   *lc;
 
-	foreach(lc, read_events(base, &snapshot)->backups)
-		newest = htable_backup_is_complete(lfirst(lc)) ? lfirst(lc) : newest;
+	foreach_ptr(const HtableBackup, backup, read_events(base, &snapshot)->backups)
+	{
+		if (htable_backup_is_complete(backup))
+			newest = backup;
+	}
 	if (newest != NULL && ttl_of(newest->start) >= 0)
 	{
 		HtableBackupEvent end = *newest->end;
@@ -151,13 +155,16 @@ htable_renewal_ttl(void)
 	{
 		/* A DBA's change of expires_at concerns only that backup.  Those of 1.11 have nothing else. */
 		int64		own = start->ttl != 0 ? start->ttl : ttl_of(start);
-		bool		is_called;
 
 		if (start->kind != HTABLE_EVENT_BACKUP || own < 0)
 			continue;
-		is_called = htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED);
-		ttl = is_called ? Max(own, Min(last_called, ttl)) : own;
-		last_called = is_called ? own : last_called;
+		if (htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED))
+		{
+			ttl = Max(own, Min(last_called, ttl));
+			last_called = own;
+		}
+		else
+			ttl = own;
 	}
 	table_close(base, AccessShareLock);
 	return ttl;
@@ -170,14 +177,14 @@ static bool
 has_lost_table(const HtableBackup *backup, List **tables)
 {
 	int			before = list_length(*tables);
-	ListCell   *each;
+	ListCell   *lc;
 
 	foreach_ptr(HtableBackupEvent, event, backup->snapshots)
 	{
-		foreach(each, *tables)
+		foreach(lc, *tables)
 		{
-			if (strcmp(event->table_name, ((HtableBackupTable *) lfirst(each))->name) == 0)
-				*tables = foreach_delete_current(*tables, each);
+			if (strcmp(event->table_name, ((HtableBackupTable *) lfirst(lc))->name) == 0)
+				*tables = foreach_delete_current(*tables, lc);
 		}
 	}
 	return list_length(*tables) < before;
@@ -189,9 +196,11 @@ may_be_exported(const HtableBackup *backup, int64 renewal_ttl)
 {
 	const HtableBackupEvent *start = backup->start;
 
-	return htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED) && backup->snapshots != NIL &&
-		(renewal_ttl < 0 || (ttl_of(start) >= 0 && ttl_of(start) <= renewal_ttl) ||
-		 GetCurrentTimestamp() - start->logged_at <= renewal_ttl);
+	if (!htable_backup_has_kind(start->backup, HTABLE_KIND_CALLED) || backup->snapshots == NIL)
+		return false;
+	if (renewal_ttl < 0 || (ttl_of(start) >= 0 && ttl_of(start) <= renewal_ttl))
+		return true;
+	return GetCurrentTimestamp() - start->logged_at <= renewal_ttl;
 }
 
 /*
@@ -209,7 +218,6 @@ drop_old_backups(Relation base, const List *backups, List *lost_tables)
 	bool		is_last_source = false;
 	int			newer = 0;
 	int			newer_calls = 0;
-	ListCell   *lc;
 
 	for (int i = list_length(backups) - 1; i >= 0; i--)
 	{
@@ -219,6 +227,7 @@ drop_old_backups(Relation base, const List *backups, List *lost_tables)
 		TimestampTz expires_at = htable_backup_expires_at(backup);
 		bool		has_expired = newer >= KEPT_BACKUPS && expires_at != 0 && expires_at <= now && !keeps_log;
 		bool		is_exported;
+		bool		needs_log;
 
 		/* A lost table's last snapshot stays for ever, and so does the backup before its move. */
 		is_last_source |= backup->end != NULL && has_lost_table(backup, &lost_tables);
@@ -234,14 +243,14 @@ drop_old_backups(Relation base, const List *backups, List *lost_tables)
 		is_exported = may_be_exported(backup, renewal_ttl) && newer_calls++ < KEPT_BACKUPS;
 		if (keeps_log)
 			keeps_log_since = Min(keeps_log_since, now - (start->keeps_log_until - start->logged_at));
-		if (newer++ < KEPT_BACKUPS ||
-			(!has_expired && (is_exported || is_last_source || start->logged_at > keeps_log_since)))
+		needs_log = is_exported || is_last_source || start->logged_at > keeps_log_since;
+		if (newer++ < KEPT_BACKUPS || (!has_expired && needs_log))
 			horizon = start->position;
 		older_moves = NIL;
 		is_last_source = false;
 	}
-	foreach(lc, older_moves)
-		drop_backup(base, lfirst(lc));
+	foreach_ptr(const HtableBackup, move, older_moves)
+		drop_backup(base, move);
 	return horizon;
 }
 

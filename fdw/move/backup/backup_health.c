@@ -50,15 +50,14 @@ check_newest_backup(BackupHealth *health, Relation base)
 	Snapshot	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	HtableBackupSurvey *survey = htable_backup_survey(base, snapshot, MAX_VERIFIED_LOG_BYTES);
 	const HtableBackup *newest = NULL;
-	ListCell   *lc;
 
 	UnregisterSnapshot(snapshot);
 	survey->skips_closed_servers = true;
 	health->log_bytes = survey->log_bytes;
-	foreach(lc, survey->backups)
+	foreach_ptr(const HtableBackup, backup, survey->backups)
 	{
-		if (htable_backup_is_complete(lfirst(lc)))
-			newest = lfirst(lc);
+		if (htable_backup_is_complete(backup))
+			newest = backup;
 	}
 	if (failure.time > (newest != NULL ? newest->end->logged_at : 0))
 		health->renewal_error = psprintf("At %s: %s", timestamptz_to_str(failure.time), failure.message);

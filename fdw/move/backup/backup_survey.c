@@ -49,17 +49,17 @@ htable_backup_role_for(Oid serverid, const char *table_name)
 		return GetUserId();
 	roles = htable_query_oids(serverid, "SELECT umuser FROM pg_user_mapping JOIN pg_authid a ON a.oid = umuser "
 							  "WHERE umserver = $1 AND rolsuper ORDER BY 1");
-	foreach_oid(oid,
-				htable_foreign_tables_naming(serverid, htable_is_index_table_name(table_name) ?
-				htable_indexed_table_name(table_name) : table_name))
-		roles = lappend_oid(roles, htable_owner_of_relation(oid));
+	if (htable_is_index_table_name(table_name))
+		table_name = htable_indexed_table_name(table_name);
+	foreach_oid(relid, htable_foreign_tables_naming(serverid, table_name))
+		roles = lappend_oid(roles, htable_owner_of_relation(relid));
 	/* The snapshots of a dropped table have no owner. */
-	foreach_oid(oid,
-				list_concat(roles, htable_query_oids(serverid, "SELECT DISTINCT relowner FROM pg_class c "
-				"JOIN pg_foreign_table ON ftrelid = c.oid WHERE ftserver = $1")))
+	roles = list_concat(roles, htable_query_oids(serverid, "SELECT DISTINCT relowner FROM pg_class c "
+												 "JOIN pg_foreign_table ON ftrelid = c.oid WHERE ftserver = $1"));
+	foreach_oid(role, roles)
 	{
-		if (htable_has_user_mapping(serverid, oid))
-			return oid;
+		if (htable_has_user_mapping(serverid, role))
+			return role;
 	}
 	return GetUserId();
 }
@@ -171,10 +171,10 @@ sources_of(const HtableBackupSurvey *survey, const HtableBackup *backup)
 {
 	List	   *sources = NIL;
 
-	foreach_ptr(HtableBackup, each, survey->backups)
+	foreach_ptr(HtableBackup, other, survey->backups)
 	{
-		if (each == backup || (sources != NIL && each->start->kind == HTABLE_EVENT_MOVE && each->end != NULL))
-			sources = lappend(sources, each);
+		if (other == backup || (sources != NIL && other->start->kind == HTABLE_EVENT_MOVE && other->end != NULL))
+			sources = lappend(sources, other);
 	}
 	return sources;
 }
@@ -225,9 +225,11 @@ apply_changes(const HtableBackupSurvey *survey, HtableBackupTable *table)
 
 	foreach_ptr(const HtableBackupEvent, event, survey->changes)
 	{
-		if (htable_position_compare(event->position, table->source->start->position) < 0 ||
-			(event->cluster != 0 && event->cluster != table->cluster) ||
-			(event->table_name != NULL && strcmp(event->table_name, table->name) != 0))
+		if (htable_position_compare(event->position, table->source->start->position) < 0)
+			continue;
+		if (event->cluster != 0 && event->cluster != table->cluster)
+			continue;
+		if (event->table_name != NULL && strcmp(event->table_name, table->name) != 0)
 			continue;
 		if (event->kind == HTABLE_EVENT_GAP && gap == NULL)
 			gap = event;
@@ -240,8 +242,10 @@ apply_changes(const HtableBackupSurvey *survey, HtableBackupTable *table)
 			table->replays_from = event->position;
 		}
 	}
-	if (gap != NULL || attempt != NULL)
-		table->doubt = describe_gap(table, gap != NULL ? gap : attempt);
+	if (gap != NULL)
+		table->doubt = describe_gap(table, gap);
+	else if (attempt != NULL)
+		table->doubt = describe_gap(table, attempt);
 }
 
 static bool
@@ -282,8 +286,9 @@ plan_table(const HtableBackupSurvey *survey, const List *sources, HtableBackupTa
 static const char *
 why_log_is_not_whole(const HtableBackupSurvey *survey, const HtableBackup *backup)
 {
-	return survey->log_fault != NULL || backup->is_in_log ? survey->log_fault :
-		"Table " HTABLE_BACKUP_SCHEMA ".log does not reach back to the backup.";
+	if (survey->log_fault != NULL || backup->is_in_log)
+		return survey->log_fault;
+	return "Table " HTABLE_BACKUP_SCHEMA ".log does not reach back to the backup.";
 }
 
 const char *
@@ -303,7 +308,9 @@ htable_backup_plan(const HtableBackupSurvey *survey, const HtableBackup *backup)
 		if (table->doubt == NULL)
 			table->doubt = log_fault;
 	}
-	return n > MAX_NAMED_TABLES ? psprintf("%s\n%d more tables have obstacles.", doubts, n - MAX_NAMED_TABLES) : doubts;
+	if (n > MAX_NAMED_TABLES)
+		doubts = psprintf("%s\n%d more tables have obstacles.", doubts, n - MAX_NAMED_TABLES);
+	return doubts;
 }
 
 /* ---- the view ---- */
@@ -329,10 +336,11 @@ static Datum
 snapshots_to_export(const HtableBackupSurvey *survey, const HtableBackup *backup)
 {
 	ArrayBuildState *names = initArrayResult(TEXTOID, CurrentMemoryContext, false);
+	const List *sources = backup->is_in_log ? sources_of(survey, backup) : list_make1((void *) backup);
 
-	foreach_ptr(HtableBackup, item, backup->is_in_log ? sources_of(survey, backup) : list_make1((void *) backup))
+	foreach_ptr(HtableBackup, source, sources)
 	{
-		foreach_ptr(HtableBackupEvent, event, item->snapshots)
+		foreach_ptr(HtableBackupEvent, event, source->snapshots)
 			accumArrayResult(names, CStringGetTextDatum(event->snapshot), false, TEXTOID,
 							 CurrentMemoryContext);
 	}
@@ -365,14 +373,15 @@ show_backup(const ReturnSetInfo *result, const HtableBackupSurvey *survey, const
 Datum
 htable_backups(PG_FUNCTION_ARGS)
 {
-	Relation	base = htable_backup_marked_relations() != NIL ?
-		htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock) :
-		htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL);
+	Relation	base;
 	const HtableBackupSurvey *survey;
 	const char *fence;
 	Snapshot	snapshot;
-	ListCell   *lc;
 
+	if (htable_backup_marked_relations() != NIL)
+		base = htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock);
+	else
+		base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL);
 	InitMaterializedSRF(fcinfo, 0);
 	if (base == NULL)
 		return (Datum) 0;
@@ -381,10 +390,10 @@ htable_backups(PG_FUNCTION_ARGS)
 	UnregisterSnapshot(snapshot);
 	table_close(base, NoLock);
 	fence = htable_why_database_is_fenced(true);
-	foreach(lc, survey->backups)
+	foreach_ptr(const HtableBackup, backup, survey->backups)
 	{
-		if (htable_backup_is_complete(lfirst(lc)))
-			show_backup((ReturnSetInfo *) fcinfo->resultinfo, survey, lfirst(lc), fence);
+		if (htable_backup_is_complete(backup))
+			show_backup((ReturnSetInfo *) fcinfo->resultinfo, survey, backup, fence);
 	}
 	return (Datum) 0;
 }

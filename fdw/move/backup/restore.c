@@ -96,24 +96,31 @@ choose_backup(const Restore *restore, const HtableBackupSurvey *survey)
 		if (!htable_backup_is_complete(backup))
 			continue;
 		has_any = true;
-		if (restore->backup_name != NULL ? strcmp(restore->backup_name, backup->start->backup) == 0 :
-			htable_backup_plan(survey, backup) == NULL)
+		if (restore->backup_name != NULL)
+		{
+			if (strcmp(restore->backup_name, backup->start->backup) == 0)
+				return backup;
+		}
+		else if (htable_backup_plan(survey, backup) == NULL)
 			return backup;
-		if (restore->backup_name == NULL && count_restorable(survey->tables) > most)
+		else if (count_restorable(survey->tables) > most)
 		{
 			most = count_restorable(survey->tables);
 			chosen = backup;
 		}
 	}
+	if (!has_any)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this database has no backup of HBase tables"),
+				 errdetail("It is older than the first backup, or was copied without the rows of schema "
+						   HTABLE_BACKUP_SCHEMA "."),
+				 errhint("To use a copy of the schema, point its foreign servers to another cluster, "
+						 "and run SELECT htable_backup_take_over().")));
 	if (chosen == NULL)
 		ereport(ERROR,
-				(errcode(!has_any ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE : ERRCODE_UNDEFINED_OBJECT),
-				 !has_any ? errmsg("this database has no backup of HBase tables") :
+				(errcode(ERRCODE_UNDEFINED_OBJECT),
 				 errmsg("backup \"%s\" does not exist", restore->backup_name),
-				 !has_any ? errdetail("It is older than the first backup, or was copied without the rows of schema "
-										  HTABLE_BACKUP_SCHEMA ".") : 0,
-				 !has_any ? errhint("To use a copy of the schema, point its foreign servers to another cluster, "
-										"and run SELECT htable_backup_take_over().") :
 				 errhint("The view htable_backups lists the backups.")));
 	return chosen;
 }
@@ -121,18 +128,18 @@ choose_backup(const Restore *restore, const HtableBackupSurvey *survey)
 static void
 refuse_doubts(const HtableBackup *backup, const List *tables, const char *doubts)
 {
-	bool		lacks_snapshot = false;
+	const char *remedy = "Use a copy from before the gap, or from after the next backup.";
 
 	foreach_ptr(HtableBackupTable, table, tables)
-		lacks_snapshot |= table->source == NULL &&
-			table->snapshot != NULL;
+	{
+		if (table->source == NULL && table->snapshot != NULL)
+			remedy = "Import the missing snapshots.";
+	}
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot restore backup \"%s\" exactly", backup->start->backup),
 			 errdetail_internal("%s", doubts),
-			 errhint("%s%s",
-					 lacks_snapshot ? "Import the missing snapshots." :
-					 "Use a copy from before the gap, or from after the next backup.",
+			 errhint("%s%s", remedy,
 					 count_restorable(tables) > 0 ? " With allow_gaps => true, the call restores what it can." : "")));
 }
 
@@ -150,13 +157,18 @@ choose_target(const Restore *restore, const HtableBackupTable *table)
 
 	if (restore->name_space == NULL)
 		return table->name;
-	foreach_ptr(const HtableBackupTable, other, strchr(table->name, ':') != NULL ? restore->tables : NIL)
+	if (strchr(table->name, ':') != NULL)
 	{
-		if (other != table && other->cluster == table->cluster &&
-			strcmp(qualifier_of(other->name), qualifier_of(table->name)) == 0)
-			*strchr(name = pstrdup(table->name), ':') = '.';
+		foreach_ptr(const HtableBackupTable, other, restore->tables)
+		{
+			if (other != table && other->cluster == table->cluster &&
+				strcmp(qualifier_of(other->name), qualifier_of(table->name)) == 0)
+				*strchr(name = pstrdup(table->name), ':') = '.';
+		}
 	}
-	return strcmp(restore->name_space, "default") == 0 ? name : psprintf("%s:%s", restore->name_space, name);
+	if (strcmp(restore->name_space, "default") == 0)
+		return name;
+	return psprintf("%s:%s", restore->name_space, name);
 }
 
 /* Locks the foreign tables, and sets restore->tables and restore->snapshot, or raises the reason against a restore. */
@@ -206,13 +218,15 @@ fence_lost_tables(const List *tables)
 {
 	bool		has_fenced = false;
 
-	foreach_ptr(HtableBackupTable, item, tables)
+	foreach_ptr(HtableBackupTable, table, tables)
 	{
-		foreach_oid(oid, keeps_name(item) ? item->relids : NIL)
+		if (!keeps_name(table))
+			continue;
+		foreach_oid(relid, table->relids)
 		{
-			if (!htable_backup_is_own(oid))
+			if (!htable_backup_is_own(relid))
 				continue;
-			htable_backup_fence(oid);
+			htable_backup_fence(relid);
 			has_fenced = true;
 		}
 	}
@@ -228,7 +242,9 @@ stop_replication(HtableConnection *connection, const char *name)
 	const rc_table_desc *desc = htable_master_describe_if_allowed(connection, name);
 	rc_attribute local = {htable_text_bytes("REPLICATION_SCOPE"), htable_text_bytes("0")};
 
-	for (size_t f = 0; desc != NULL && f < desc->nfamilies; f++)
+	if (desc == NULL)
+		return;
+	for (size_t f = 0; f < desc->nfamilies; f++)
 	{
 		const rc_family_desc *family = &desc->families[f];
 
@@ -262,12 +278,15 @@ clone_snapshot(const HtableBackupTable *table, const char *snapshot, const char 
 static const char *
 snapshot_of_index(const HtableBackupTable *table, const HtableMapping *original, const HtableIndexDefinition *index)
 {
-	const char *snapshot = table->doubt != NULL || index->is_invalid ||
-		htable_make_own_index(original, index, &(const char *) {NULL}) == NULL ? NULL :
-		htable_backup_snapshot_of(table->source, table->cluster, htable_index_table_name(table->name, index));
+	const char *snapshot;
 
-	return snapshot != NULL && htable_snapshot_exists(htable_backup_connect(table->serverid), snapshot) ?
-		snapshot : NULL;
+	if (table->doubt != NULL || index->is_invalid ||
+		htable_make_own_index(original, index, &(const char *) {NULL}) == NULL)
+		return NULL;
+	snapshot = htable_backup_snapshot_of(table->source, table->cluster, htable_index_table_name(table->name, index));
+	if (snapshot == NULL || !htable_snapshot_exists(htable_backup_connect(table->serverid), snapshot))
+		return NULL;
+	return snapshot;
 }
 
 static bool
@@ -338,39 +357,43 @@ build_index(void *arg)
 static void
 rebuild_index(const HtableBackupTable *table, Oid relid, HtableIndexDefinition *index)
 {
-	ErrorData  *error = index->is_invalid ? NULL : htable_attempt(build_index, &(RebuiltIndex) {relid, *index}, true);
+	if (!index->is_invalid)
+	{
+		ErrorData  *error = htable_attempt(build_index, &(RebuiltIndex) {relid, *index}, true);
 
-	if (error != NULL && (error->sqlerrcode != ERRCODE_UNIQUE_VIOLATION || table->doubt == NULL))
-		ReThrowError(error);
-	if (error != NULL)
+		if (error == NULL)
+			return;
+		if (error->sqlerrcode != ERRCODE_UNIQUE_VIOLATION || table->doubt == NULL)
+			ReThrowError(error);
 		ereport(WARNING,
 				(errmsg("index \"%s\" is invalid, since the restored rows have duplicates", index->name),
 				 errdetail_internal("%s", htable_redo_error_text(error)),
 				 errhint("Correct the rows, and run REINDEX.")));
-	if (error != NULL || index->is_invalid)
-		htable_index_create_invalid(relid, index);
+	}
+	htable_index_create_invalid(relid, index);
 }
 
 /* Builds the indexes that were not cloned.  Without its HBase table, an index of a read-only table is merely unused. */
 static void
 rebuild_indexes(const HtableBackupTable *table)
 {
-	foreach_oid(oid, table->source != NULL ? table->relids : NIL)
+	if (table->source == NULL)
+		return;
+	foreach_oid(relid, table->relids)
 	{
-		foreach_ptr(HtableIndexDefinition, index,
-					htable_built_indexes(htable_load_index_definitions(oid)))
+		foreach_ptr(HtableIndexDefinition, index, htable_built_indexes(htable_load_index_definitions(relid)))
 		{
 			if (has_index_with_id(table->cloned_indexes, index->id))
 				continue;
-			if (htable_is_writable(oid))
-				rebuild_index(table, oid, index);
+			if (htable_is_writable(relid))
+				rebuild_index(table, relid, index);
 			else
 				ereport(WARNING,
 						(errmsg("index \"%s\" of read-only foreign table \"%s\" is not restored", index->name,
-								get_rel_name(oid)),
+								get_rel_name(relid)),
 						 errhint("Make the table updatable, and run REINDEX.")));
 		}
-		htable_find_stale_indexes(oid, true);
+		htable_find_stale_indexes(relid, true);
 	}
 }
 
@@ -380,15 +403,15 @@ rebuild_indexes(const HtableBackupTable *table)
 static void
 remove_identities(const List *tables, bool is_copy)
 {
-	foreach_ptr(HtableBackupTable, item, tables)
+	foreach_ptr(HtableBackupTable, table, tables)
 	{
-		foreach_oid(oid, item->relids)
+		foreach_oid(relid, table->relids)
 		{
-			LockRelationOid(oid, AccessExclusiveLock);
-			if (item->source == NULL && is_copy)
-				htable_backup_fence(oid);
+			LockRelationOid(relid, AccessExclusiveLock);
+			if (table->source == NULL && is_copy)
+				htable_backup_fence(relid);
 			else
-				htable_backup_set_identity(oid, NULL);
+				htable_backup_set_identity(relid, NULL);
 		}
 	}
 	foreach_oid(relation_oid, htable_backup_marked_relations())
@@ -412,12 +435,14 @@ record_originals(const List *tables, bool is_copy)
 static void
 confine_servers(const char *name_space)
 {
-	foreach_oid(oid,
-				htable_query_oids(InvalidOid, "SELECT oid FROM pg_foreign_server, pg_options_to_table(srvoptions) "
-				"WHERE option_name IN ('quorum', 'bootstrap') ORDER BY 1"))
+	List	   *servers = htable_query_oids(InvalidOid, "SELECT oid FROM pg_foreign_server, "
+											"pg_options_to_table(srvoptions) "
+											"WHERE option_name IN ('quorum', 'bootstrap') ORDER BY 1");
+
+	foreach_oid(serverid, servers)
 	{
-		if (htable_server_uses_our_wrapper(GetForeignServer(oid)))
-			htable_record_own_namespace(oid, name_space);
+		if (htable_server_uses_our_wrapper(GetForeignServer(serverid)))
+			htable_record_own_namespace(serverid, name_space);
 	}
 }
 
@@ -435,14 +460,14 @@ is_restored(const List *tables, const char *name, bool under_its_name)
 static void
 forget_unsent_commits(const List *tables, bool of_lost_tables)
 {
-	foreach_ptr(HtableRedoEntry, item, htable_redo_unsent(&(int64) {0}))
+	foreach_ptr(HtableRedoEntry, entry, htable_redo_unsent(&(int64) {0}))
 	{
 		bool		is_replayed = true;
 
-		foreach_ptr(HtableRedoTarget, target, htable_redo_tables_of(item))
+		foreach_ptr(HtableRedoTarget, target, htable_redo_tables_of(entry))
 			is_replayed &= is_restored(tables, target->table_name, of_lost_tables);
 		if (is_replayed)
-			(void) htable_redo_forget(item->head.id);
+			(void) htable_redo_forget(entry->head.id);
 	}
 }
 
@@ -453,12 +478,17 @@ warn_of_doubtful_tables(const List *tables, bool is_copy)
 	{
 		const char *name = get_rel_name(linitial_oid(table->relids));
 
-		if (table->doubt != NULL)
+		if (table->doubt == NULL)
+			continue;
+		if (table->source != NULL)
 			ereport(WARNING,
-					(table->source != NULL ? errmsg("the rows of foreign table \"%s\" may be wrong", name) :
-					 errmsg("foreign table \"%s\" is not restored", name),
+					(errmsg("the rows of foreign table \"%s\" may be wrong", name),
 					 errdetail_internal("%s", table->doubt),
-					 table->source != NULL ? errhint("Check its rows, and validate its foreign keys.") :
+					 errhint("Check its rows, and validate its foreign keys.")));
+		else
+			ereport(WARNING,
+					(errmsg("foreign table \"%s\" is not restored", name),
+					 errdetail_internal("%s", table->doubt),
 					 is_copy ? errhint("It stays fenced until you drop it, or call htable_backup_take_over().") : 0));
 	}
 }
@@ -472,13 +502,12 @@ warn_of_shared_state(const List *tables)
 
 	foreach_ptr(HtableBackupTable, table, tables)
 		shared = list_difference_oid(shared, table->relids);
-	foreach_oid(oid, shared)
+	foreach_oid(relid, shared)
 	{
-		LockRelationOid(oid, AccessShareLock);
-		if (htable_has_relation(oid) && htable_mapping_try(oid) != NULL &&
-			htable_is_writable(oid))
-			appendStringInfo(names, ", %s", get_rel_name(oid));
-		UnlockRelationOid(oid, AccessShareLock);
+		LockRelationOid(relid, AccessShareLock);
+		if (htable_has_relation(relid) && htable_mapping_try(relid) != NULL && htable_is_writable(relid))
+			appendStringInfo(names, ", %s", get_rel_name(relid));
+		UnlockRelationOid(relid, AccessShareLock);
 	}
 	if (names->len > 0)
 		ereport(WARNING,
@@ -496,7 +525,6 @@ static bool
 restore_tables(void *arg)
 {
 	const Restore *restore = arg;
-	ListCell   *lc;
 
 	htable_progress_begin("cloning snapshots");
 	htable_restore_drop_clones();
@@ -507,8 +535,8 @@ restore_tables(void *arg)
 	}
 	htable_restore_replay(restore->tables, restore->snapshot);
 	htable_progress_begin("building indexes");
-	foreach(lc, restore->tables)
-		rebuild_indexes(lfirst(lc));
+	foreach_ptr(const HtableBackupTable, table, restore->tables)
+		rebuild_indexes(table);
 	warn_of_doubtful_tables(restore->tables, restore->is_copy);
 	warn_of_shared_state(restore->tables);
 	record_originals(restore->tables, restore->is_copy);

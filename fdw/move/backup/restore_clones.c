@@ -85,9 +85,11 @@ is_leftover(HtableConnection *connection, const List *clones, const char *name, 
 
 	foreach_ptr(const HtableBackupEvent, event, clones)
 	{
-		if (event->table_name != NULL && strcmp(event->table_name, name) == 0 &&
-			(time == event->logged_at ||
-			 (time < event->logged_at && event == llast(clones) && is_unmarked_clone(connection, event))))
+		if (event->table_name == NULL || strcmp(event->table_name, name) != 0)
+			continue;
+		if (time == event->logged_at)
+			return true;
+		if (time < event->logged_at && event == llast(clones) && is_unmarked_clone(connection, event))
 			return true;
 	}
 	return false;
@@ -133,11 +135,13 @@ static bool
 may_have_existed(const HtableBackupTable *table, const char *name_space)
 {
 	HtableConnection *connection = htable_backup_connect(table->serverid);
+	bool		is_possible;
 
-	if (strcmp(table->name, table->target) == 0 ? htable_may_be_on_cluster(table->serverid, table->cluster) :
-		htable_master_tables(connection, name_space, true) != NULL)
-		return true;
-	return is_known_to_meta(connection, table->target);
+	if (strcmp(table->name, table->target) == 0)
+		is_possible = htable_may_be_on_cluster(table->serverid, table->cluster);
+	else
+		is_possible = htable_master_tables(connection, name_space, true) != NULL;
+	return is_possible || is_known_to_meta(connection, table->target);
 }
 
 /* The failed attempt has checked the names, and its own changes are those that this one replays. */
@@ -146,13 +150,11 @@ repeats_failed_restore(const List *tables)
 {
 	foreach_ptr(HtableBackupEvent, event, own_clones())
 	{
-		const char *name = event->table_name;
-
-		foreach_ptr(HtableBackupTable, item, name != NULL ? tables : NIL)
+		if (event->table_name == NULL)
+			continue;
+		foreach_ptr(HtableBackupTable, table, tables)
 		{
-			const char *target = item->target;
-
-			if (target != NULL && strcmp(target, name) == 0)
+			if (table->target != NULL && strcmp(table->target, event->table_name) == 0)
 				return true;
 		}
 	}
@@ -166,7 +168,9 @@ repeats_failed_restore(const List *tables)
 void
 htable_restore_warn_of_used_names(const List *tables, const char *name_space)
 {
-	foreach_ptr(const HtableBackupTable, table, repeats_failed_restore(tables) ? NIL : tables)
+	if (repeats_failed_restore(tables))
+		return;
+	foreach_ptr(const HtableBackupTable, table, tables)
 	{
 		if (table->source == NULL || !may_have_existed(table, name_space))
 			continue;
@@ -187,11 +191,13 @@ htable_restore_drop_clones(void)
 
 	foreach_ptr(const HtableBackupEvent, event, clones)
 	{
-		Oid			serverid = event->table_name != NULL && event->server_name != NULL ?
-			get_foreign_server_oid(event->server_name, true) : InvalidOid;
+		Oid			serverid;
 		HtableConnection *connection;
 		const char *attribute;
 
+		if (event->table_name == NULL || event->server_name == NULL)
+			continue;
+		serverid = get_foreign_server_oid(event->server_name, true);
 		if (!OidIsValid(serverid))
 			continue;
 		connection = htable_backup_connect(serverid);

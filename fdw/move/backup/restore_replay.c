@@ -61,10 +61,12 @@ static void
 sort_record(const HtableLogRecord *record, void *arg)
 {
 	Replay	   *replay = arg;
-	const HtableBackupTable *table = record->is_damaged || record->table_name == NULL ? NULL :
-		htable_backup_table_named(replay->tables, record->cluster, record->table_name);
+	const HtableBackupTable *table;
 	StringInfoData value;
 
+	if (record->is_damaged || record->table_name == NULL)
+		return;
+	table = htable_backup_table_named(replay->tables, record->cluster, record->table_name);
 	if (table == NULL || table->source == NULL || htable_position_compare(record->position, table->replays_from) < 0)
 		return;
 	initStringInfo(&value);
@@ -139,8 +141,11 @@ add_action(Replay *replay, const rc_action *action)
 	bool		is_put = action->nmutations == 1 && first->kind == RC_PUT;
 	bool		is_new_row = replay->keys.len == 0 || !rc_bytes_equal(action->row, replay->put_row);
 
-	for (size_t i = 0; i < action->nmutations && replay->table->doubt != NULL; i++)
-		add_missing_families(replay, &action->mutations[i]);
+	if (replay->table->doubt != NULL)
+	{
+		for (size_t i = 0; i < action->nmutations; i++)
+			add_missing_families(replay, &action->mutations[i]);
+	}
 	if (is_new_row || !is_put || first->ttl != replay->put_ttl ||
 		replay->put_cells.len / sizeof(rc_cell) + first->ncells > MAX_MERGED_CELLS)
 		pack_put(replay);
@@ -223,8 +228,11 @@ begin_table(Replay *replay, const HtableBackupTable *table)
 	MemoryContextSwitchTo(replay->table_context);
 	replay->table = table;
 	replay->connection = htable_backup_connect(table->serverid);
-	replay->indexes = table->cloned_indexes == NIL ? NULL :
-		htable_index_set_open(replay->connection, htable_mapping_make(table->indexed_relid), table->cloned_indexes);
+	if (table->cloned_indexes == NIL)
+		replay->indexes = NULL;
+	else
+		replay->indexes = htable_index_set_open(replay->connection, htable_mapping_make(table->indexed_relid),
+												table->cloned_indexes);
 	MemoryContextSwitchTo(replay->batch_context);
 }
 
