@@ -30,13 +30,15 @@
 static void
 lock_indexed_ancestors(Oid relid, LOCKMODE table_mode)
 {
+	List	   *ancestors;
+
 	if (table_mode != AccessExclusiveLock)
 		return;
-	foreach_oid(oid,
-				htable_query_oids(relid, "SELECT indrelid FROM pg_partition_ancestors($1) WITH ORDINALITY "
-				"JOIN pg_index ON indrelid = relid WHERE indrelid <> $1 "
-				"AND (indisunique OR NOT indisvalid) ORDER BY ordinality DESC"))
-		LockRelationOid(oid, ShareUpdateExclusiveLock);
+	ancestors = htable_query_oids(relid, "SELECT indrelid FROM pg_partition_ancestors($1) WITH ORDINALITY "
+								  "JOIN pg_index ON indrelid = relid WHERE indrelid <> $1 "
+								  "AND (indisunique OR NOT indisvalid) ORDER BY ordinality DESC");
+	foreach_oid(ancestor, ancestors)
+		LockRelationOid(ancestor, ShareUpdateExclusiveLock);
 }
 
 HtableTableMove *
@@ -66,9 +68,10 @@ htable_move_lock_and_begin(Oid relid, const char *function, LOCKMODE mode)
 	move->qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), move->relname);
 	relation_close(rel, NoLock);
 
-	move->search_path = psprintf("pg_catalog, %s",
-								 namespace_search_path[strspn(namespace_search_path, " \t\n")] != '\0' ?
-								 namespace_search_path : "pg_temp");
+	if (namespace_search_path[strspn(namespace_search_path, " \t\n")] != '\0')
+		move->search_path = psprintf("pg_catalog, %s", namespace_search_path);
+	else
+		move->search_path = pstrdup("pg_catalog, pg_temp");
 	GetUserIdAndSecContext(&move->caller, &move->security_context);
 	SetUserIdAndSecContext(move->owner, move->security_context | SECURITY_RESTRICTED_OPERATION);
 	move->guc_nest_level = htable_use_neutral_settings();
@@ -134,10 +137,8 @@ htable_move_run_sql(const HtableTableMove *move, const char *format,...)
 void
 htable_move_run_sql_list(const HtableTableMove *move, List *statements)
 {
-	ListCell   *lc;
-
-	foreach(lc, statements)
-		run_sql_with_latest_snapshot(move, lfirst(lc));
+	foreach_ptr(const char, statement, statements)
+		run_sql_with_latest_snapshot(move, statement);
 }
 
 void

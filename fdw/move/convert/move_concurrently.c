@@ -327,10 +327,12 @@ static void
 copy_blocks(MoveCall *call)
 {
 	HtableMoveState *state = &call->state;
-	BlockNumber n = htable_session_options(call->connection)->bulk_storage == NULL ? BLOCKS_PER_STEP :
-		Max(MIN_BLOCKS_PER_LOAD, state->blocks / MAX_BULK_LOADS + 1);
-	BlockNumber end = state->blocks_done + Min(n, state->blocks - state->blocks_done);
+	BlockNumber n = BLOCKS_PER_STEP;
+	BlockNumber end;
 
+	if (htable_session_options(call->connection)->bulk_storage != NULL)
+		n = Max(MIN_BLOCKS_PER_LOAD, state->blocks / MAX_BULK_LOADS + 1);
+	end = state->blocks_done + Min(n, state->blocks - state->blocks_done);
 	htable_override_setting("enable_seqscan", "off");
 	htable_override_setting("enable_tidscan", "on");
 	htable_move_copy_rows(call->move, call->connection, state->copy,
@@ -425,8 +427,10 @@ apply_round(MoveCall *call)
 	applies_all = follow_indexes(call) || verifies;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	call->leaves_keys = false;
-	call->keys = applies_all ? htable_move_apply_log(call->move, call->state.copy, snapshot) :
-		htable_move_apply_part_of_log(call->move, call->state.copy, snapshot, &call->leaves_keys);
+	if (applies_all)
+		call->keys = htable_move_apply_log(call->move, call->state.copy, snapshot);
+	else
+		call->keys = htable_move_apply_part_of_log(call->move, call->state.copy, snapshot, &call->leaves_keys);
 	if (verifies)
 	{
 		call->checksum = MemoryContextStrdup(call->results,
@@ -435,6 +439,15 @@ apply_round(MoveCall *call)
 	}
 	UnregisterSnapshot(snapshot);
 	note_progress(call);
+}
+
+/* A round is short if it has found few keys.  Once rounds no longer shrink, a small or a quick one is short too. */
+static bool
+round_was_short(int64 keys, int64 keys_before, int64 quick_until)
+{
+	if (keys < FEW_KEYS)
+		return true;
+	return keys >= keys_before && (keys < SMALL_ROUND_KEYS || htable_instant_now() < quick_until);
 }
 
 /* Applies the log until a round is short, and has left no key. */
@@ -448,9 +461,7 @@ catch_up(MoveCall *call)
 		int64		quick_until = htable_instant_now() + QUICK_ROUND_MS;
 
 		run_step(call, apply_round);
-		if (!call->leaves_keys &&
-			(call->keys < FEW_KEYS ||
-			 (call->keys >= before && (call->keys < SMALL_ROUND_KEYS || htable_instant_now() < quick_until))))
+		if (!call->leaves_keys && round_was_short(call->keys, before, quick_until))
 			break;
 		if (call->keys >= before && ++rounds_without_gain == MAX_ROUNDS_WITHOUT_GAIN)
 			ereport(ERROR,

@@ -43,8 +43,8 @@ htable_move_key_as_sql_array(List *key)
 	StringInfoData array;
 
 	initStringInfo(&array);
-	foreach_int(number, key)
-		appendStringInfo(&array, "%s%d", array.len > 0 ? "," : "", number);
+	foreach_int(attnum, key)
+		appendStringInfo(&array, "%s%d", array.len > 0 ? "," : "", attnum);
 	return psprintf("'{%s}'::int2[]", array.data);
 }
 
@@ -101,6 +101,7 @@ htable_move_omit_unusable_settings(const HtableTableMove *move, const char *defi
 	const char *literal;
 	List	   *taken;
 	char	   *name;
+	bool		is_primary;
 
 	definition = omit_unusable_tablespace(move, definition, "{tablespace}");
 	definition = omit_unusable_tablespace(move, definition, "{constraint,tablespace}");
@@ -111,10 +112,8 @@ htable_move_omit_unusable_settings(const HtableTableMove *move, const char *defi
 								literal, get_rel_namespace(move->relid));
 	if (taken == NIL)
 		return pstrdup(definition);
-	name = ChooseRelationName(move->relname, NULL,
-							  htable_move_run_sql(move, "SELECT %s::jsonb #> '{constraint,primary}'", literal) != NIL ?
-							  "pkey" : "key",
-							  get_rel_namespace(move->relid), true);
+	is_primary = htable_move_run_sql(move, "SELECT %s::jsonb #> '{constraint,primary}'", literal) != NIL;
+	name = ChooseRelationName(move->relname, NULL, is_primary ? "pkey" : "key", get_rel_namespace(move->relid), true);
 	ereport(NOTICE, (errmsg("the name \"%s\" is taken, so the constraint of table \"%s\" is named \"%s\"",
 							(char *) linitial(taken), move->relname, name)));
 	return linitial(htable_move_run_sql(move, "SELECT jsonb_set(%s::jsonb, '{constraint,name}', to_jsonb(%s::text))",
@@ -160,15 +159,15 @@ htable_move_restore_storage(const HtableTableMove *move, const char *definition)
 void
 htable_move_set_not_null(const HtableTableMove *move, List *key)
 {
-	foreach_int(number, key)
+	foreach_int(attnum, key)
 	{
 		Relation	rel = table_open(move->relid, NoLock);
-		bool		not_null = compat_attribute_not_null(RelationGetDescr(rel), number - 1);
+		bool		not_null = compat_attribute_not_null(RelationGetDescr(rel), attnum - 1);
 
 		table_close(rel, NoLock);
 		if (!not_null)
 			htable_move_run_sql(move, "ALTER TABLE ONLY %s ALTER %s SET NOT NULL",
-								move->qualified, quote_identifier(get_attname(move->relid, number, false)));
+								move->qualified, quote_identifier(get_attname(move->relid, attnum, false)));
 	}
 }
 
@@ -208,27 +207,35 @@ htable_move_hint_for_missing_key(const HtableTableMove *move)
 											 "ON attrelid = $1 AND attnum = number WHERE indrelid = $1 AND indisunique "
 											 "AND indisvalid AND indpred IS NULL GROUP BY indexrelid "
 											 "HAVING every(attnotnull IS TRUE) ORDER BY count(*), indexrelid");
-	bool		adds_column = unique == NIL && !get_rel_relispartition(move->relid);
-	const char *column = adds_column ? htable_move_unused_column_name(move, HTABLE_GENERATED_KEY) :
-		unique != NIL ? linitial(unique) : "<columns that are unique and NOT NULL>";
-	const char *fill = !adds_column ? "" :
-		psprintf("ALTER TABLE %1$s ADD %2$s uuid, ALTER %2$s SET DEFAULT gen_random_uuid();\n"
-				 "UPDATE %1$s SET %2$s = DEFAULT WHERE %2$s IS NULL;\n"
-				 "ALTER TABLE %1$s ADD CONSTRAINT has_%2$s CHECK (%2$s IS NOT NULL) NOT VALID;\n"
-				 "ALTER TABLE %1$s VALIDATE CONSTRAINT has_%2$s;\n", table, column);
+	const char *column = "<columns that are unique and NOT NULL>";
+	const char *fill = "";
+	const char *advice = "";
 
+	if (unique != NIL)
+		column = linitial(unique);
+	else if (!get_rel_relispartition(move->relid))
+	{
+		column = htable_move_unused_column_name(move, HTABLE_GENERATED_KEY);
+		fill = psprintf("ALTER TABLE %1$s ADD %2$s uuid, ALTER %2$s SET DEFAULT gen_random_uuid();\n"
+						"UPDATE %1$s SET %2$s = DEFAULT WHERE %2$s IS NULL;\n"
+						"ALTER TABLE %1$s ADD CONSTRAINT has_%2$s CHECK (%2$s IS NOT NULL) NOT VALID;\n"
+						"ALTER TABLE %1$s VALIDATE CONSTRAINT has_%2$s;\n", table, column);
+		advice = ", and run the UPDATE in batches";
+	}
 	return psprintf("Use htable_move(), if necessary with \"key\". Or add one without a long lock%s:\n%s"
 					"CREATE UNIQUE INDEX CONCURRENTLY %s ON %s (%s);\nALTER TABLE %s ADD PRIMARY KEY USING INDEX %s;",
-					adds_column ? ", and run the UPDATE in batches" : "", fill, index, table, column, table, index);
+					advice, fill, index, table, column, table, index);
 }
 
 /* Is the key column that htable_move has added still unchanged, and does no other object depend on it? */
 static bool
 may_drop_generated_key_column(const HtableTableMove *move, List *key)
 {
-	for (int i = 0; i < list_length(move->indexes) && key != NIL; i++)
+	if (key == NIL)
+		return false;
+	foreach_ptr(const HtableIndexDefinition, index, move->indexes)
 	{
-		if (htable_index_uses_column(list_nth(move->indexes, i), get_attname(move->relid, linitial_int(key), false)))
+		if (htable_index_uses_column(index, get_attname(move->relid, linitial_int(key), false)))
 			return false;
 	}
 	return list_length(key) == 1 && !htable_move_has_whole_row_refs(move) &&

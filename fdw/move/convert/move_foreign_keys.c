@@ -19,7 +19,6 @@ why_key_cannot_move(const HtableTableMove *move, const HtableForeignKey *key, co
 {
 	bool		refers_to_row_key = list_length(key->to.columns) == list_length(move->key);
 	const char *reason;
-	ListCell   *lc;
 
 	if ((reason = htable_why_key_is_unsupported(key, constraint)) != NULL ||
 		(reason = htable_why_table_cannot_have_keys(key->from.relid)) != NULL ||
@@ -28,10 +27,11 @@ why_key_cannot_move(const HtableTableMove *move, const HtableForeignKey *key, co
 	if (constraint != NULL && (get_rel_relkind(key->from.relid) != RELKIND_RELATION ||
 							   get_rel_relkind(key->to.relid) != RELKIND_RELATION))
 		return "One of its tables is partitioned.";
-	foreach(lc, key->to.columns)
-		refers_to_row_key &= list_member_int(move->key, get_attnum(move->relid, strVal(lfirst(lc))));
-	return move->drops_indexes && htable_fkey_storage(key->to.relid) == move->relid && !refers_to_row_key ?
-		"The argument drop_indexes would drop the unique index that it needs." : NULL;
+	foreach_node(String, column, key->to.columns)
+		refers_to_row_key &= list_member_int(move->key, get_attnum(move->relid, strVal(column)));
+	if (move->drops_indexes && htable_fkey_storage(key->to.relid) == move->relid && !refers_to_row_key)
+		return "The argument drop_indexes would drop the unique index that it needs.";
+	return NULL;
 }
 
 static bool
@@ -97,7 +97,6 @@ void
 htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase)
 {
 	LOCKMODE	mode = move->only_checks ? AccessShareLock : ShareRowExclusiveLock;
-	ListCell   *lc;
 
 	/* The names in the keys are current only once their tables are locked. */
 	foreach_ptr(HtableForeignKey, key, htable_fkeys_of_table(move->relid))
@@ -105,20 +104,23 @@ htable_move_lift_foreign_keys(HtableTableMove *move, bool moves_to_hbase)
 		LockRelationOid(key->from.relid, mode);
 		LockRelationOid(key->to.relid, mode);
 	}
-	foreach(lc, htable_fkeys_of_table(move->relid))
+	foreach_ptr(HtableForeignKey, key, htable_fkeys_of_table(move->relid))
 	{
-		if (!moves_to_hbase || can_keep_key(move, lfirst(lc), NULL))
-			move->foreign_keys = lappend(move->foreign_keys, lfirst(lc));
+		if (!moves_to_hbase || can_keep_key(move, key, NULL))
+			move->foreign_keys = lappend(move->foreign_keys, key);
 		if (!move->only_checks)
-			htable_drop_key(lfirst(lc));
+			htable_drop_key(key);
 	}
-	foreach_oid(oid,
-				!moves_to_hbase ? NIL :
-				htable_query_oids(move->relid, "WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint "
-				"WHERE contype = 'f' AND $1 IN (conrelid, confrelid) UNION SELECT conparentid "
-				"FROM keys JOIN pg_constraint USING (oid)) SELECT oid FROM keys "
-				"JOIN pg_constraint USING (oid) WHERE conparentid = 0 ORDER BY conname, oid"))
-		lift_constraint(move, oid);
+	if (moves_to_hbase)
+	{
+		const char *query = "WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint "
+			"WHERE contype = 'f' AND $1 IN (conrelid, confrelid) UNION SELECT conparentid "
+			"FROM keys JOIN pg_constraint USING (oid)) SELECT oid FROM keys "
+			"JOIN pg_constraint USING (oid) WHERE conparentid = 0 ORDER BY conname, oid";
+
+		foreach_oid(constraint, htable_query_oids(move->relid, query))
+			lift_constraint(move, constraint);
+	}
 	list_sort(move->foreign_keys, compare_ids);
 }
 
@@ -127,8 +129,10 @@ htable_move_restore_foreign_keys(const HtableTableMove *move, Oid successor)
 {
 	foreach_ptr(HtableForeignKey, key, move->foreign_keys)
 	{
-		key->from.relid = key->from.relid == move->relid ? successor : key->from.relid;
-		key->to.relid = key->to.relid == move->relid ? successor : key->to.relid;
+		if (key->from.relid == move->relid)
+			key->from.relid = successor;
+		if (key->to.relid == move->relid)
+			key->to.relid = successor;
 		if (get_rel_relkind(key->from.relid) != RELKIND_RELATION || get_rel_relkind(key->to.relid) != RELKIND_RELATION)
 		{
 			htable_add_key(key, NULL);

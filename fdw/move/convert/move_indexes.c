@@ -66,8 +66,11 @@ htable_move_set_parent_index(Oid indexid, Oid parent_index)
 	if (OidIsValid(constraint))
 		ConstraintSetParentConstraint(get_index_constraint(indexid), former != NIL ? InvalidOid : constraint,
 									  index->rd_index->indrelid);
-	foreach_oid(oid, index->rd_index->indisunique ? former : NIL)
-		htable_set_partitioned_index_valid(oid, false);
+	if (index->rd_index->indisunique)
+	{
+		foreach_oid(ancestor, former)
+			htable_set_partitioned_index_valid(ancestor, false);
+	}
 	index_close(index, NoLock);
 	CommandCounterIncrement();
 }
@@ -124,7 +127,6 @@ void
 htable_move_build_indexes(const HtableTableMove *move)
 {
 	List	   *renamed = NIL;
-	ListCell   *lc;
 
 	htable_migrate_set_option(move->relid, 0, "exclusive", "true");
 	begin_images(move->relid);
@@ -136,10 +138,10 @@ htable_move_build_indexes(const HtableTableMove *move)
 		else
 			build_or_adopt_index(move->relid, definition);
 	}
-	foreach(lc, renamed)
+	foreach_ptr(HtableIndexDefinition, definition, renamed)
 	{
-		(void) htable_rename_index_if_taken(move->relid, lfirst(lc));
-		build_or_adopt_index(move->relid, lfirst(lc));
+		(void) htable_rename_index_if_taken(move->relid, definition);
+		build_or_adopt_index(move->relid, definition);
 	}
 }
 
@@ -172,8 +174,9 @@ analyze_definition(const HtableTableMove *move, const HtableIndexDefinition *ind
 	AtEOXact_GUC(false, level);
 	stmt->isconstraint = index->is_constraint && index->is_unique && stmt->whereClause == NULL;
 	stmt->idxcomment = index->comment;
-	stmt->tableSpace = index->tablespace != NULL && htable_move_may_use_tablespace(move, index->tablespace) ?
-		index->tablespace : NULL;
+	stmt->tableSpace = NULL;
+	if (index->tablespace != NULL && htable_move_may_use_tablespace(move, index->tablespace))
+		stmt->tableSpace = index->tablespace;
 	return stmt;
 }
 
@@ -209,12 +212,13 @@ static Oid
 find_partition_index(const HtableTableMove *move, Oid parent_index)
 {
 	IndexStmt  *wanted = clone_index_stmt(move, parent_index);
-	ListCell   *lc;
+	List	   *unattached = htable_move_run_sql(move, "SELECT indexrelid FROM pg_index "
+												 "JOIN pg_class c ON c.oid = indexrelid "
+												 "WHERE indrelid = $1 AND NOT relispartition ORDER BY 1");
 
-	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-									"WHERE indrelid = $1 AND NOT relispartition ORDER BY 1"))
+	foreach_ptr(const char, indexrelid, unattached)
 	{
-		IndexStmt  *found = clone_index_stmt(move, atooid(lfirst(lc)));
+		IndexStmt  *found = clone_index_stmt(move, atooid(indexrelid));
 		List	   *elements = list_concat_copy(list_concat_copy(found->indexParams, found->indexIncludingParams),
 												list_concat_copy(wanted->indexParams, wanted->indexIncludingParams));
 
@@ -227,7 +231,7 @@ find_partition_index(const HtableTableMove *move, Oid parent_index)
 		found->options = wanted->options;
 		found->tableSpace = wanted->tableSpace;
 		if (equal(found, wanted))
-			return atooid(lfirst(lc));
+			return atooid(indexrelid);
 	}
 	return InvalidOid;
 }
@@ -239,15 +243,17 @@ find_partition_index(const HtableTableMove *move, Oid parent_index)
 void
 htable_move_restore_indexes(const HtableTableMove *move)
 {
-	ListCell   *lc;
+	List	   *parent_indexes;
 
-	foreach(lc, move->indexes)
-		restore_index(move, lfirst(lc));
-	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
-									"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
-									"AND NOT indisexclusion ORDER BY 1"))
+	foreach_ptr(HtableIndexDefinition, definition, move->indexes)
+		restore_index(move, definition);
+	parent_indexes = htable_move_run_sql(move, "SELECT indexrelid FROM pg_inherits "
+										 "JOIN pg_index ON indrelid = inhparent "
+										 "JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
+										 "AND NOT indisexclusion ORDER BY 1");
+	foreach_ptr(const char, indexrelid, parent_indexes)
 	{
-		Oid			parent_index = atooid(lfirst(lc));
+		Oid			parent_index = atooid(indexrelid);
 		IndexStmt  *stmt = clone_index_stmt(move, parent_index);
 
 		/* Use the default tablespace, since the caller may lack CREATE on that of the parent's index. */

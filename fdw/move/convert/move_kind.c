@@ -100,7 +100,6 @@ set_relkind(Oid relid, Oid file, double rows, BlockNumber pages)
 	Relation	catalog = table_open(RelationRelationId, RowExclusiveLock);
 	Relation	rel = table_open(relid, NoLock);
 	HeapTuple	tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
-	bool		is_local = OidIsValid(file);
 	int			options_column = Anum_pg_class_reloptions;
 	Datum		no_options = (Datum) 0;
 	bool		is_null = true;
@@ -111,15 +110,26 @@ set_relkind(Oid relid, Oid file, double rows, BlockNumber pages)
 		elog(ERROR, "cache lookup failed for relation %u", relid);
 	tuple = heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &options_column, &no_options, &is_null);
 	form = (Form_pg_class) GETSTRUCT(tuple);
-	form->relkind = is_local ? RELKIND_RELATION : RELKIND_FOREIGN_TABLE;
-	form->relam = is_local ? HEAP_TABLE_AM_OID : InvalidOid;
 	form->relfilenode = file;
 	form->reltablespace = InvalidOid;
 	form->reltoastrelid = InvalidOid;
 	form->relhasindex = false;
-	form->relreplident = is_local ? REPLICA_IDENTITY_DEFAULT : REPLICA_IDENTITY_NOTHING;
-	form->relfrozenxid = is_local ? RecentXmin : InvalidTransactionId;
-	form->relminmxid = is_local ? GetOldestMultiXactId() : InvalidMultiXactId;
+	if (OidIsValid(file))
+	{
+		form->relkind = RELKIND_RELATION;
+		form->relam = HEAP_TABLE_AM_OID;
+		form->relreplident = REPLICA_IDENTITY_DEFAULT;
+		form->relfrozenxid = RecentXmin;
+		form->relminmxid = GetOldestMultiXactId();
+	}
+	else
+	{
+		form->relkind = RELKIND_FOREIGN_TABLE;
+		form->relam = InvalidOid;
+		form->relreplident = REPLICA_IDENTITY_NOTHING;
+		form->relfrozenxid = InvalidTransactionId;
+		form->relminmxid = InvalidMultiXactId;
+	}
 	form->relpages = (int32) pages;
 	form->reltuples = (float4) rows;
 	compat_reset_relallvisible(form);

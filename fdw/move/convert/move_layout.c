@@ -61,16 +61,18 @@ find_columns_for_own_cells(const HtableTableMove *move, const List *attnums)
 {
 	List	   *found = NIL;
 	StringInfoData tests;
-	ListCell   *lc;
+	List	   *result;
 
+	if (attnums == NIL)
+		return NIL;
 	initStringInfo(&tests);
 	foreach_int(attnum, attnums)
 		appendStringInfo(&tests, "%sCASE WHEN %s THEN %d END", tests.len > 0 ? ", " : "",
 						 own_cell_condition(move, attnum, list_length(attnums)), attnum);
-	foreach(lc, attnums == NIL ? NIL :
-			htable_move_run_sql(move, "SELECT unnest(array_remove(ARRAY[%s], NULL)) FROM ONLY %s",
-								tests.data, move->qualified))
-		found = lappend_int(found, atoi(lfirst(lc)));
+	result = htable_move_run_sql(move, "SELECT unnest(array_remove(ARRAY[%s], NULL)) FROM ONLY %s",
+								 tests.data, move->qualified);
+	foreach_ptr(const char, attnum, result)
+		found = lappend_int(found, atoi(attnum));
 	return found;
 }
 
@@ -121,11 +123,11 @@ htable_move_pack_columns(const HtableTableMove *move, HtableMoveDeclaration *dec
 	int			position = 1;
 	const char *widths = "";
 
-	foreach_int(number, move->key)
+	foreach_int(attnum, move->key)
 	{
-		List	  **options = &declaration->column_options[number - 1];
+		List	  **options = &declaration->column_options[attnum - 1];
 
-		if (htable_move_key_may_run_out(move, number))
+		if (htable_move_key_may_run_out(move, attnum))
 			*options = htable_move_append_option(htable_move_append_option(*options, "column", ":key"), "length", "8");
 	}
 	attnums = list_difference_int(attnums, find_columns_for_own_cells(move, attnums));

@@ -190,10 +190,10 @@ find_tables(HtableMoveLocks *locks)
 	foreach_ptr(const HtableForeignKey, key, htable_fkeys_of_table(relid))
 		related = list_concat(related, list_make4_oid(key->from.relid, htable_fkey_storage(key->from.relid),
 													  key->to.relid, htable_fkey_storage(key->to.relid)));
-	foreach_oid(oid, related)
+	foreach_oid(other, related)
 	{
-		if (!list_member_oid(tables, oid) && htable_table_may_be_dumped(oid))
-			tables = lappend_oid(tables, oid);
+		if (!list_member_oid(tables, other) && htable_table_may_be_dumped(other))
+			tables = lappend_oid(tables, other);
 	}
 	locks->first_readable = list_length(tables);
 	locks->tables = list_concat_unique_oid(tables, related);
@@ -231,12 +231,13 @@ htable_move_exclude_maintenance(HtableMoveLocks *locks)
 	htable_move_waive_lock_timeout();
 	for (;;)
 	{
-		List	   *dropped = !locks->is_switch ? NIL :
-			htable_query_oids(locks->relid, psprintf("SELECT unnest(ARRAY[oid, nullif(reltoastrelid, 0)]) "
-													 "FROM pg_class WHERE oid IN ($1, %u)",
-													 htable_move_log_of(locks->relid)));
+		List	   *dropped = NIL;
 		Oid			busy;
 
+		if (locks->is_switch)
+			dropped = htable_query_oids(locks->relid, psprintf("SELECT unnest(ARRAY[oid, nullif(reltoastrelid, 0)]) "
+															   "FROM pg_class WHERE oid IN ($1, %u)",
+															   htable_move_log_of(locks->relid)));
 		find_tables(locks);
 		if (!OidIsValid(busy = try_to_exclude_maintenance(list_concat(dropped, locks->tables))))
 			return true;
@@ -307,13 +308,14 @@ static char *
 describe_holders(const HtableMoveLocks *locks)
 {
 	List	   *pids = holders_of_tables(locks, MyProcPid);
-	const char *list = NULL;
+	const char *list;
 
-	for (int i = 0; i < Min(list_length(pids), MAX_NAMED_SESSIONS); i++)
-		list = i == 0 ? linitial(pids) : psprintf("%s, %s", list, (char *) list_nth(pids, i));
-	if (list == NULL)
+	if (pids == NIL)
 		return psprintf("No session is in its way now. %d attempts have got their locks, but have not ended in time.",
 						locks->overruns);
+	list = linitial(pids);
+	for (int i = 1; i < Min(list_length(pids), MAX_NAMED_SESSIONS); i++)
+		list = psprintf("%s, %s", list, (char *) list_nth(pids, i));
 	return psprintf("The transactions on it or on related tables are long or large, and leave no gap. "
 					"Processes in its way: %s%s.", list, list_length(pids) > MAX_NAMED_SESSIONS ? " and others" : "");
 }
@@ -324,11 +326,10 @@ htable_move_blocking_pids(PG_FUNCTION_ARGS)
 {
 	HtableMoveLocks locks = {PG_GETARG_OID(0), AccessExclusiveLock,.is_switch = true};
 	ArrayBuildState *pids = initArrayResult(INT4OID, CurrentMemoryContext, false);
-	ListCell   *lc;
 
 	find_tables(&locks);
-	foreach(lc, holders_of_tables(&locks, PG_GETARG_INT32(1)))
-		(void) accumArrayResult(pids, Int32GetDatum(pg_strtoint32(lfirst(lc))), false, INT4OID, CurrentMemoryContext);
+	foreach_ptr(const char, pid, holders_of_tables(&locks, PG_GETARG_INT32(1)))
+		(void) accumArrayResult(pids, Int32GetDatum(pg_strtoint32(pid)), false, INT4OID, CurrentMemoryContext);
 	PG_RETURN_DATUM(makeArrayResult(pids, CurrentMemoryContext));
 }
 
@@ -451,6 +452,7 @@ wait_for_current_holders(void *arg)
 {
 	const HtableMoveLocks *locks = arg;
 	List	   *tags = NIL;
+	int			timeout_ms = MAX_WAIT_MS;
 
 	foreach_oid(table_oid, locks->tables)
 	{
@@ -460,8 +462,9 @@ wait_for_current_holders(void *arg)
 		tags = lappend(tags, tag);
 	}
 	InvalidateCatalogSnapshot();
-	enable_timeout_after(LOCK_TIMEOUT, locks->gives_up_at == 0 ? MAX_WAIT_MS :
-						 (int) Max(Min(locks->gives_up_at - htable_instant_now(), MAX_WAIT_MS), 1));
+	if (locks->gives_up_at != 0)
+		timeout_ms = (int) Max(Min(locks->gives_up_at - htable_instant_now(), MAX_WAIT_MS), 1);
+	enable_timeout_after(LOCK_TIMEOUT, timeout_ms);
 	WaitForLockersMultiple(list_copy_head(tags, locks->first_readable), locks->mode, false);
 	WaitForLockersMultiple(list_copy_tail(tags, locks->first_readable), ShareRowExclusiveLock, false);
 	return true;

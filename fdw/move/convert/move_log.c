@@ -249,9 +249,9 @@ make_key_relation(const HtableTableMove *move, HtableFkeyEnd *end)
 	List	   *typmods = NIL;
 	List	   *collations = NIL;
 
-	foreach_int(number, move->key)
+	foreach_int(attnum, move->key)
 	{
-		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), number - 1);
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 
 		end->columns = lappend(end->columns, makeString(pstrdup(NameStr(att->attname))));
 		types = lappend_oid(types, att->atttypid);
@@ -335,7 +335,9 @@ keys_of_next_batch(int64 applied)
 
 	if (temp_file_limit < 0)
 		return PG_INT64_MAX;
-	return applied == 0 ? KEYS_OF_FIRST_BATCH : Min(most, (limit - bytes) / (bytes / applied + 1));
+	if (applied == 0)
+		return KEYS_OF_FIRST_BATCH;
+	return Min(most, (limit - bytes) / (bytes / applied + 1));
 }
 
 int64

@@ -170,20 +170,19 @@ add_reason_to_refuse_move(HtableTableMove *move, char *sentence)
 static void
 add_suggested_statements(HtableTableMove *move, List *statements)
 {
-	ListCell   *lc;
-
-	foreach(lc, statements)
-		move->remedies = list_append_unique(move->remedies, makeString(lfirst(lc)));
+	foreach_ptr(char, statement, statements)
+		move->remedies = list_append_unique(move->remedies, makeString(statement));
 }
 
 /* Runs a query that returns sentences and statements, and adds them to move->obstacles and move->remedies. */
 static void
 collect_obstacles_from_query(HtableTableMove *move, const char *query)
 {
-	/* A mere check has not dropped the triggers of foreign keys, so it hides them. */
-	const char *with = !move->only_checks ? "" :
-		psprintf("WITH pg_trigger AS (SELECT * FROM pg_trigger WHERE tgfoid <> %u) ", htable_fkey_function());
+	const char *with = "";
 
+	/* A mere check has not dropped the triggers of foreign keys, so it hides them. */
+	if (move->only_checks)
+		with = psprintf("WITH pg_trigger AS (SELECT * FROM pg_trigger WHERE tgfoid <> %u) ", htable_fkey_function());
 	move->obstacles =
 		list_concat(move->obstacles,
 					htable_move_run_sql(move, "%sSELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1",
@@ -247,21 +246,22 @@ char *
 htable_move_keep_indexes(HtableTableMove *move, Oid key_index)
 {
 	char	   *kept = psprintf("%u", key_index);
+	List	   *others;
 
 	move->indexes = NIL;
 	if (move->drops_indexes)
 		return kept;
-	foreach_ptr(char, item,
-				htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u "
-				"AND NOT indisprimary AND NOT indisexclusion ORDER BY 1", key_index))
+	others = htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u "
+								 "AND NOT indisprimary AND NOT indisexclusion ORDER BY 1", key_index);
+	foreach_ptr(char, indexrelid, others)
 	{
-		const char *obstacle = htable_move_keep_index(move, atooid(item));
+		const char *obstacle = htable_move_keep_index(move, atooid(indexrelid));
 
 		if (obstacle == NULL)
-			kept = psprintf("%s, %s", kept, item);
+			kept = psprintf("%s, %s", kept, indexrelid);
 		else
 			add_reason_to_refuse_move(move, psprintf("Index %s cannot be built in HBase: %s",
-													 quote_identifier(get_rel_name(atooid(item))), obstacle));
+													 quote_identifier(get_rel_name(atooid(indexrelid))), obstacle));
 	}
 	return kept;
 }
@@ -514,9 +514,11 @@ find_incompatible_stored_queries(HtableTableMove *move)
 			add_suggested_statements(move, list_make1(list_nth(rows, i + 2)));
 		}
 	}
-	foreach_ptr(char, item, move->key == NIL ? objects_referencing_whole_row(move) : NIL)
+	if (move->key != NIL)
+		return;
+	foreach_ptr(char, object, objects_referencing_whole_row(move))
 		add_reason_to_refuse_move(move, psprintf("It has no primary key, and a key column would change its whole rows, "
-												 "which are used by %s. Give \"key\".", item));
+												 "which are used by %s. Give \"key\".", object));
 }
 
 /* ---- mirrors, and the entry points ---- */
@@ -566,13 +568,13 @@ htable_move_find_obstacles(HtableTableMove *move)
 		collect_obstacles_from_query(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname), " SQL_DROP_TRIGGER
 									 " FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
 	/* The move makes key columns NOT NULL, which inheritance children would get too when a dump is restored. */
-	foreach_int(number, move->key)
+	foreach_int(attnum, move->key)
 		collect_obstacles_from_query(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, "
 													"and other tables inherit it.', attname), "
 													SQL_ALTER_TABLE
 													"format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
 													"WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
-													"(SELECT FROM pg_inherits WHERE inhparent = $1)", number));
+													"(SELECT FROM pg_inherits WHERE inhparent = $1)", attnum));
 	if (move->obstacles != NIL)
 		caution_about_publications(move);
 	find_unowned_parent_indexes(move);
@@ -616,23 +618,24 @@ void
 htable_move_raise_if_obstacles(const HtableTableMove *move, const char *message)
 {
 	StringInfoData detail;
-	StringInfoData script;
-	ListCell   *lc;
+	StringInfoData hint;
 
 	if (move->obstacles == NIL)
 		return;
 	initStringInfo(&detail);
 	foreach_ptr(char, obstacle, move->obstacles)
 		appendStringInfo(&detail, "%s%s", detail.len > 0 ? "\n" : "", obstacle);
-	initStringInfo(&script);
-	foreach(lc, move->remedies)
-		appendStringInfo(&script, "\n%s;", strVal(lfirst(lc)));
+	initStringInfo(&hint);
+	if (move->consent != NULL)
+		appendStringInfo(&hint, "%s\n", move->consent);
+	if (move->caution != NULL)
+		appendStringInfoString(&hint, move->caution);
+	appendStringInfoString(&hint, "If you can do without what they remove, run these statements first:");
+	foreach_node(String, remedy, move->remedies)
+		appendStringInfo(&hint, "\n%s;", strVal(remedy));
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg_internal("%s", message),
 			 errdetail_internal("%s", detail.data),
-			 script.len > 0 ?
-			 errhint("%s%s%sIf you can do without what they remove, run these statements first:%s",
-					 move->consent != NULL ? move->consent : "", move->consent != NULL ? "\n" : "",
-					 move->caution != NULL ? move->caution : "", script.data) : 0));
+			 move->remedies != NIL ? errhint("%s", hint.data) : 0));
 }

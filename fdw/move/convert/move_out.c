@@ -65,13 +65,11 @@ static List *
 key_attnums_of_index(const HtableTableMove *move, const char *condition)
 {
 	List	   *attnums = NIL;
-	ListCell   *lc;
+	List	   *result = htable_move_run_sql(move, "SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index "
+											 "WHERE indrelid = $1 AND %s", condition);
 
-	foreach(lc,
-			htable_move_run_sql(move,
-								"SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index WHERE indrelid = $1 AND %s",
-								condition))
-		attnums = lappend_int(attnums, atoi(lfirst(lc)));
+	foreach_ptr(const char, attnum, result)
+		attnums = lappend_int(attnums, atoi(attnum));
 	return attnums;
 }
 
@@ -82,18 +80,20 @@ key_attnums_of_index(const HtableTableMove *move, const char *condition)
 static void
 choose_row_key_columns(HtableTableMove *move, ArrayType *names)
 {
+	List	   *candidates;
+
 	move->key = names != NULL ? parse_key_argument(move, names) : key_attnums_of_index(move, "indisprimary");
-	foreach_ptr(char, item,
-				htable_move_run_sql(move, "SELECT indexrelid FROM pg_index "
-				"LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
-				"WHERE indrelid = $1 AND " HTABLE_SQL_INDEX_FITS_ROW_KEY
-				"ORDER BY contype, indexrelid::regclass::text"))
+	candidates = htable_move_run_sql(move, "SELECT indexrelid FROM pg_index "
+									 "LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
+									 "WHERE indrelid = $1 AND " HTABLE_SQL_INDEX_FITS_ROW_KEY
+									 "ORDER BY contype, indexrelid::regclass::text");
+	foreach_ptr(char, indexrelid, candidates)
 	{
-		List	   *columns = key_attnums_of_index(move, psprintf("indexrelid = %s", item));
+		List	   *columns = key_attnums_of_index(move, psprintf("indexrelid = %s", indexrelid));
 
 		if (list_length(columns) == list_length(move->key) && list_difference_int(move->key, columns) == NIL)
 		{
-			move->key_index = atooid(item);
+			move->key_index = atooid(indexrelid);
 			return;
 		}
 	}
@@ -152,16 +152,17 @@ lossless_column_options(HtableTableMove *move, Form_pg_attribute att, bool not_n
 	PG_CATCH();
 	{
 		ErrorData  *error;
+		char	   *reason;
 
 		MemoryContextSwitchTo(context);
 		if (geterrcode() != ERRCODE_FEATURE_NOT_SUPPORTED)
 			PG_RE_THROW();
 		error = CopyErrorData();
 		FlushErrorState();
-		htable_move_add_column_obstacle(move, att->attnum,
-										psprintf("Column %s: %s.%s%s", quote_identifier(NameStr(att->attname)),
-												 error->message, error->detail != NULL ? " " : "",
-												 error->detail != NULL ? error->detail : ""));
+		reason = psprintf("Column %s: %s.", quote_identifier(NameStr(att->attname)), error->message);
+		if (error->detail != NULL)
+			reason = psprintf("%s %s", reason, error->detail);
+		htable_move_add_column_obstacle(move, att->attnum, reason);
 	}
 	PG_END_TRY();
 	return options;
@@ -317,11 +318,11 @@ htable_move_verify_rows(const HtableTableMove *move, Oid foreign_table, const ch
 void
 htable_move_drop_local_indexes(const HtableTableMove *move)
 {
-	ListCell   *lc;
+	List	   *indexes = htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 ORDER BY 1");
 
-	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 ORDER BY 1"))
+	foreach_ptr(const char, indexrelid, indexes)
 	{
-		Oid			indexid = atooid(lfirst(lc));
+		Oid			indexid = atooid(indexrelid);
 		Relation	index = index_open(indexid, AccessExclusiveLock);
 
 		if (move->drops_indexes && indexid != move->key_index)
@@ -418,20 +419,21 @@ check_server_usage_privilege(const HtableTableMove *move, const char *server_nam
 	for (int i = 0; i < lengthof(roles); i++)
 	{
 		const char *role = GetUserNameFromId(roles[i], false);
+		const char *create_mapping = "";
 
 		if (compat_foreign_server_aclcheck(server->serverid, roles[i], ACL_USAGE) == ACLCHECK_OK)
 			continue;
+		if (!htable_has_user_mapping(server->serverid, move->owner))
+			create_mapping = psprintf(" CREATE USER MAPPING FOR %s SERVER %s;",
+									  quote_identifier(GetUserNameFromId(move->owner, false)),
+									  quote_identifier(server_name));
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for foreign server %s", server_name),
 				 roles[i] == move->caller ? 0 :
 				 errdetail("The table is moved with the privileges of its owner \"%s\".", role),
 				 errhint("The server's owner can run: GRANT USAGE ON FOREIGN SERVER %s TO %s;%s",
-						 quote_identifier(server_name), quote_identifier(role),
-						 htable_has_user_mapping(server->serverid, move->owner) ? "" :
-						 psprintf(" CREATE USER MAPPING FOR %s SERVER %s;",
-								  quote_identifier(GetUserNameFromId(move->owner, false)),
-								  quote_identifier(server_name)))));
+						 quote_identifier(server_name), quote_identifier(role), create_mapping)));
 	}
 }
 
@@ -460,6 +462,13 @@ htable_move_check_table(HtableTableMove *move)
 	htable_move_check_setup(move);
 }
 
+static void
+require_argument(FunctionCallInfo fcinfo, int position, const char *name)
+{
+	if (PG_ARGISNULL(position))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", name)));
+}
+
 /*
  * SQL function htable_move(local_table, server, table_name, key, drop_indexes): turns a local table into a
  * foreign table, and moves its rows to HBase.
@@ -470,12 +479,11 @@ htable_move(PG_FUNCTION_ARGS)
 	HtableConnection *connection;
 	HtableTableMove *move;
 	const char *server_name;
+	char	   *table_name;
 
-	if (PG_ARGISNULL(0) || PG_ARGISNULL(1) || PG_ARGISNULL(4))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				 errmsg("\"%s\" must not be NULL",
-						PG_ARGISNULL(0) ? "local_table" : PG_ARGISNULL(1) ? "server" : "drop_indexes")));
+	require_argument(fcinfo, 0, "local_table");
+	require_argument(fcinfo, 1, "server");
+	require_argument(fcinfo, 4, "drop_indexes");
 	server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move()", AccessExclusiveLock);
 	move->drops_indexes = PG_GETARG_BOOL(4);
@@ -483,8 +491,11 @@ htable_move(PG_FUNCTION_ARGS)
 	htable_move_check_table(move);
 
 	connection = htable_ddl_acquire(server_name);
-	move_table_to_hbase(move, connection, PG_ARGISNULL(2) ? htable_move_default_table_name(move->relid, server_name) :
-						text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	if (PG_ARGISNULL(2))
+		table_name = htable_move_default_table_name(move->relid, server_name);
+	else
+		table_name = text_to_cstring(PG_GETARG_TEXT_PP(2));
+	move_table_to_hbase(move, connection, table_name);
 	htable_session_release_owned(connection);
 	htable_move_restore_foreign_keys(move, move->relid);
 	htable_backup_add_moved_table(move->relid);

@@ -14,23 +14,31 @@
 /* Local size from which a move reports the sizes.  HBase tells them only in whole megabytes. */
 #define LARGE_TABLE_BYTES	(8 * BYTES_PER_MB)
 
+/* Adds to the current ereport the hint on how to give a key column the collation "C". */
+static int
+errhint_collate_c(const HtableTableMove *move, const HtableColumn *column)
+{
+	if (htable_table_options(move->relid)->added_parent != NULL)
+		return errhint("If byte order is acceptable, remove the parent, and declare the column COLLATE \"C\".");
+	if (get_rel_relispartition(move->relid))
+		return errhint("If byte order is acceptable, declare the column COLLATE \"C\" in the partitioned table.");
+	return errhint("If byte order is acceptable, run: ALTER TABLE %s ALTER %s TYPE %s COLLATE \"C\";",
+				   move->qualified, quote_identifier(column->name),
+				   format_type_with_typemod(column->typid, column->typmod));
+}
+
 static void
 warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *column)
 {
 	bool		by_type = column->codec->key_order == HTABLE_KEY_OPAQUE || column->codec->equality_only;
 
-	if (by_type || (OidIsValid(column->collation) && !htable_collation_is_bytewise(column->collation)))
-		ereport(WARNING,
-				(errmsg("HBase does not sort key column \"%s\" of table \"%s\" as its %s does",
-						column->name, move->relname, by_type ? "type" : "collation"),
-				 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key."),
-				 by_type ? 0 : htable_table_options(move->relid)->added_parent != NULL ?
-				 errhint("If byte order is acceptable, remove the parent, and declare the column COLLATE \"C\".") :
-				 get_rel_relispartition(move->relid) ?
-				 errhint("If byte order is acceptable, declare the column COLLATE \"C\" in the partitioned table.") :
-				 errhint("If byte order is acceptable, run: ALTER TABLE %s ALTER %s TYPE %s COLLATE \"C\";",
-						 move->qualified, quote_identifier(column->name),
-						 format_type_with_typemod(column->typid, column->typmod))));
+	if (!by_type && (!OidIsValid(column->collation) || htable_collation_is_bytewise(column->collation)))
+		return;
+	ereport(WARNING,
+			(errmsg("HBase does not sort key column \"%s\" of table \"%s\" as its %s does",
+					column->name, move->relname, by_type ? "type" : "collation"),
+			 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key."),
+			 by_type ? 0 : errhint_collate_c(move, column)));
 }
 
 /*
@@ -40,17 +48,22 @@ warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *c
 static void
 warn_if_key_cannot_widen(const HtableTableMove *move, const HtableColumn *column)
 {
-	List	   *in_parent = !get_rel_relispartition(move->relid) || htable_table_options(move->relid)->added_parent ?
-		NIL :
-		htable_move_run_sql(move, "SELECT attnum = ANY (partattrs) FROM pg_inherits "
-							"JOIN pg_partitioned_table ON partrelid = inhparent "
-							"JOIN pg_attribute ON attrelid = inhparent AND attname = %s WHERE inhrelid = $1 "
-							"AND (attnum = ANY (partattrs) OR EXISTS (SELECT FROM pg_index WHERE indrelid = inhparent "
-							"AND indisunique AND attnum = ANY (indkey)))",
-							quote_literal_cstr(get_attname(move->relid, column->attnum, false)));
+	List	   *in_parent = NIL;
+	bool		could_widen_before;
 
-	if ((in_parent != NIL ? strcmp(linitial(in_parent), "f") == 0 : !column->codec->is_wide) &&
-		htable_move_key_may_run_out(move, column->attnum))
+	if (get_rel_relispartition(move->relid) && htable_table_options(move->relid)->added_parent == NULL)
+		in_parent = htable_move_run_sql(move, "SELECT attnum = ANY (partattrs) FROM pg_inherits "
+										"JOIN pg_partitioned_table ON partrelid = inhparent "
+										"JOIN pg_attribute ON attrelid = inhparent AND attname = %s "
+										"WHERE inhrelid = $1 AND (attnum = ANY (partattrs) OR "
+										"EXISTS (SELECT FROM pg_index WHERE indrelid = inhparent "
+										"AND indisunique AND attnum = ANY (indkey)))",
+										quote_literal_cstr(get_attname(move->relid, column->attnum, false)));
+	if (in_parent != NIL)
+		could_widen_before = strcmp(linitial(in_parent), "f") == 0;
+	else
+		could_widen_before = !column->codec->is_wide;
+	if (could_widen_before && htable_move_key_may_run_out(move, column->attnum))
 		ereport(WARNING,
 				(errmsg("key column \"%s\" of table \"%s\" can no longer become a bigint", column->name, move->relname),
 				 errdetail("If it runs out of values, the table must be moved back, which locks it."),
@@ -122,15 +135,16 @@ int64
 htable_move_megabytes_in_hbase(Oid relid, HtableConnection *connection, int64 local_bytes)
 {
 	const HtableMapping *mapping = htable_mapping_make(relid);
-	int64		megabytes = 0;
+	int64		megabytes;
 
 	if (!htable_migrate_notices_enabled() || local_bytes < LARGE_TABLE_BYTES)
 		return -1;
-	for (int i = -1; i < list_length(mapping->own_indexes); i++)
+	megabytes = htable_table_megabytes(connection, mapping->table_name);
+	if (megabytes < 0)
+		return -1;
+	foreach_ptr(const HtableIndexDefinition, index, mapping->own_indexes)
 	{
-		int64		size = htable_table_megabytes(connection, i < 0 ? mapping->table_name :
-												  htable_index_table_name(mapping->table_name,
-																		  list_nth(mapping->own_indexes, i)));
+		int64		size = htable_table_megabytes(connection, htable_index_table_name(mapping->table_name, index));
 
 		if (size < 0)
 			return -1;
@@ -142,14 +156,17 @@ htable_move_megabytes_in_hbase(Oid relid, HtableConnection *connection, int64 lo
 void
 htable_move_report_size(const HtableTableMove *move, HtableConnection *connection, int64 local_bytes, int64 megabytes)
 {
+	const char *further_options = move->packs ? "" : "s move_layout 'packed' and";
+	bool		could_be_smaller;
+
 	if (megabytes < 0)
 		return;
+	could_be_smaller = megabytes * BYTES_PER_MB > local_bytes &&
+		(!move->packs || htable_session_options(connection)->compression == NULL);
 	ereport(NOTICE,
 			(errmsg("table \"%s\" took %s in PostgreSQL, and takes about %s in HBase", move->relname,
 					pretty_size(local_bytes), pretty_size(Max(megabytes, 1) * BYTES_PER_MB)),
 			 errdetail("Both sizes include indexes, but no replicas."),
-			 megabytes * BYTES_PER_MB > local_bytes &&
-			 (!move->packs || htable_session_options(connection)->compression == NULL) ?
-			 errhint("With the server option%s compression 'GZ', a move gives a far smaller table.",
-					 move->packs ? "" : "s move_layout 'packed' and") : 0));
+			 could_be_smaller ? errhint("With the server option%s compression 'GZ', a move gives a far smaller table.",
+										further_options) : 0));
 }

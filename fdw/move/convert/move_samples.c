@@ -80,10 +80,12 @@ htable_move_store_widths(const HtableTableMove *move, const int32 *widths)
 
 	foreach_int(column, htable_move_stored_columns(move->relid))
 	{
-		HeapTuple	tuple = widths[column - 1] == 0 ? NULL :
-			SearchSysCacheCopy3(STATRELATTINH, ObjectIdGetDatum(move->relid), Int16GetDatum(column),
-								BoolGetDatum(false));
+		HeapTuple	tuple;
 
+		if (widths[column - 1] == 0)
+			continue;
+		tuple = SearchSysCacheCopy3(STATRELATTINH, ObjectIdGetDatum(move->relid), Int16GetDatum(column),
+									BoolGetDatum(false));
 		if (!HeapTupleIsValid(tuple))
 			continue;
 		((Form_pg_statistic) GETSTRUCT(tuple))->stawidth = widths[column - 1];

@@ -83,6 +83,7 @@ htable_move_default_table_name(Oid relid, const char *server_name)
 {
 	const char *own = htable_own_namespace(get_foreign_server_oid(server_name, false));
 
-	return own == NULL || strcmp(own, "default") == 0 ? get_rel_name(relid) :
-		psprintf("%s:%s", htable_host_text(own), get_rel_name(relid));
+	if (own == NULL || strcmp(own, "default") == 0)
+		return get_rel_name(relid);
+	return psprintf("%s:%s", htable_host_text(own), get_rel_name(relid));
 }

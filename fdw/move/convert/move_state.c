@@ -151,9 +151,11 @@ htable_move_expected_mark(const HtableMoveState *state, const char *table_name, 
 bool
 htable_move_owns_mark(const HtableMoveState *state, const char *table_name, const char *mark)
 {
-	return mark != NULL && !htable_move_is_inherited(state) && state->timeline == GetWALInsertionTimeLine() &&
-		(strcmp(mark, htable_move_expected_mark(state, table_name, false, true)) == 0 ||
-		 (state->is_completing && strcmp(mark, htable_move_expected_mark(state, table_name, true, true)) == 0));
+	if (mark == NULL || htable_move_is_inherited(state) || state->timeline != GetWALInsertionTimeLine())
+		return false;
+	if (strcmp(mark, htable_move_expected_mark(state, table_name, false, true)) == 0)
+		return true;
+	return state->is_completing && strcmp(mark, htable_move_expected_mark(state, table_name, true, true)) == 0;
 }
 
 /* ---- the view ---- */
@@ -183,20 +185,22 @@ show_move(ReturnSetInfo *result, const HtableMoveState *state, Oid log)
 Datum
 htable_moves(PG_FUNCTION_ARGS)
 {
+	List	   *relids;
+
 	InitMaterializedSRF(fcinfo, 0);
-	foreach_oid(oid,
-				htable_query_oids(PG_CATALOG_NAMESPACE, "SELECT split_part(relname, '_', -1) FROM pg_class "
-				"WHERE relnamespace = $1 AND relname ~ '^" HTABLE_MOVE_LOG_PREFIX "[0-9]+$' "
-				"ORDER BY oid"))
+	relids = htable_query_oids(PG_CATALOG_NAMESPACE, "SELECT split_part(relname, '_', -1) FROM pg_class "
+							   "WHERE relnamespace = $1 AND relname ~ '^" HTABLE_MOVE_LOG_PREFIX "[0-9]+$' "
+							   "ORDER BY oid");
+	foreach_oid(relid, relids)
 	{
-		Oid			log = htable_move_log_of(oid);
+		Oid			log = htable_move_log_of(relid);
 		HtableMoveState state;
 
-		if (!OidIsValid(log) || !(has_privs_of_role(GetUserId(), htable_owner_of_relation(oid)) ||
+		if (!OidIsValid(log) || !(has_privs_of_role(GetUserId(), htable_owner_of_relation(relid)) ||
 								  has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS)))
 			continue;
 		LockRelationOid(log, AccessShareLock);
-		if (htable_move_log_of(oid) == log && htable_move_load_state(oid, &state))
+		if (htable_move_log_of(relid) == log && htable_move_load_state(relid, &state))
 			show_move((ReturnSetInfo *) fcinfo->resultinfo, &state, log);
 		UnlockRelationOid(log, AccessShareLock);
 	}

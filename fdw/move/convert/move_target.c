@@ -103,10 +103,10 @@ is_left_by_failed_move(const char *mark, const char *hbase_name)
 		if (strcmp(mark, psprintf(MOVE_STATE_LOADING " %s", attempt->identity)) == 0)
 			return false;
 	}
-	foreach_ptr(char, item, uncommitted_marks)
+	foreach_ptr(char, identity, uncommitted_marks)
 	{
-		if (strcmp(mark, psprintf(MOVE_STATE_COMPLETE " %s", item)) == 0)
-			return has_prefix(item, psprintf("%s ", htable_mover_identity(hbase_name)));
+		if (strcmp(mark, psprintf(MOVE_STATE_COMPLETE " %s", identity)) == 0)
+			return has_prefix(identity, psprintf("%s ", htable_mover_identity(hbase_name)));
 	}
 	return has_prefix(mark, psprintf(MOVE_STATE_LOADING " %s ", htable_mover_identity(hbase_name)));
 }
@@ -132,9 +132,14 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 		return false;
 	/* A move takes its snapshots while the table is still loading, so their clones have that state too. */
 	if (!is_left_by_failed_move(mark, hbase_name) || htable_is_restored_table(connection, hbase_name))
-		reason = has_prefix(mark, MOVE_STATE_COMPLETE) ? "An earlier move that reached its COMMIT has created it." :
-			has_prefix(mark, MOVE_STATE_COPYING) ? "A concurrent move has created it, and may still use it." :
-			"It was not left by a failed move of this database.";
+	{
+		if (has_prefix(mark, MOVE_STATE_COMPLETE))
+			reason = "An earlier move that reached its COMMIT has created it.";
+		else if (has_prefix(mark, MOVE_STATE_COPYING))
+			reason = "A concurrent move has created it, and may still use it.";
+		else
+			reason = "It was not left by a failed move of this database.";
+	}
 	else if ((users = htable_foreign_tables_naming(htable_session_server(connection), hbase_name)) != NIL)
 		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.",
 						  get_rel_name(linitial_oid(users)));
@@ -191,10 +196,10 @@ relation_still_uses_hbase_table(const MoveAttempt *attempt)
 {
 	const MoveAttempt *last = NULL;
 
-	foreach_ptr(MoveAttempt, item, attempts)
+	foreach_ptr(MoveAttempt, other, attempts)
 	{
-		if (item->relid == attempt->relid)
-			last = item;
+		if (other->relid == attempt->relid)
+			last = other;
 	}
 	return last == attempt && get_rel_relkind(attempt->relid) == RELKIND_FOREIGN_TABLE;
 }
@@ -240,10 +245,8 @@ connect_and_mark_move_complete(MoveAttempt *attempt)
 void
 htable_move_mark_tables_complete(void)
 {
-	ListCell   *lc;
-
-	foreach(lc, attempts)
-		connect_and_mark_move_complete(lfirst(lc));
+	foreach_ptr(MoveAttempt, attempt, attempts)
+		connect_and_mark_move_complete(attempt);
 }
 
 void

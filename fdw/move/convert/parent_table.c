@@ -163,8 +163,9 @@ htable_add_parent_to(HtableTableMove call, const char *partition_name, const cha
 	has_table_name = htable_migrate_get_option(move->relid, 0, "table_name") != NULL;
 	if (!has_table_name)
 		htable_migrate_set_option(move->relid, 0, "table_name", move->relname);
-	hand_over_name(move, extension_schema, partition_name != NULL ? partition_name :
-				   ChooseRelationName(move->relname, NULL, "hbase", schema, false), key, key_name);
+	if (partition_name == NULL)
+		partition_name = ChooseRelationName(move->relname, NULL, "hbase", schema, false);
+	hand_over_name(move, extension_schema, partition_name, key, key_name);
 	show_indexes_on_parent(move);
 	htable_migrate_set_option(move->relid, 0, "added_parent", has_table_name ? "true" : "table_name");
 	if (htable_move_run_sql(move, "SELECT 1 FROM pg_trigger WHERE tgrelid = $1") != NIL)
@@ -249,13 +250,11 @@ revoke_on_partition(GrantStmt *stmt, Oid partition)
 void
 htable_extend_revoke_to_partitions(const GrantStmt *stmt)
 {
-	ListCell   *lc;
-
 	if (stmt->is_grant || stmt->targtype != ACL_TARGET_OBJECT || stmt->objtype != OBJECT_TABLE)
 		return;
-	foreach(lc, stmt->objects)
+	foreach_ptr(const RangeVar, table, stmt->objects)
 	{
-		Oid			partition = get_default_partition_oid(RangeVarGetRelid(lfirst(lc), NoLock, true));
+		Oid			partition = get_default_partition_oid(RangeVarGetRelid(table, NoLock, true));
 
 		if (OidIsValid(htable_added_parent(partition)) &&
 			has_privs_of_role(GetUserId(), htable_owner_of_relation(partition)))
@@ -283,11 +282,9 @@ static void
 remove_partition_key(Oid parent)
 {
 	Relation	catalog = table_open(DependRelationId, RowExclusiveLock);
-	ListCell   *lc;
 
-	foreach(lc, htable_query(parent, dependencies_of_partition_key))
-		CatalogTupleDelete(catalog, (ItemPointer) DatumGetPointer(DirectFunctionCall1(tidin,
-																					  CStringGetDatum(lfirst(lc)))));
+	foreach_ptr(const char, ctid, htable_query(parent, dependencies_of_partition_key))
+		CatalogTupleDelete(catalog, (ItemPointer) DatumGetPointer(DirectFunctionCall1(tidin, CStringGetDatum(ctid))));
 	table_close(catalog, RowExclusiveLock);
 	RemovePartitionKeyByRelId(parent);
 	CommandCounterIncrement();
