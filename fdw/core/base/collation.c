@@ -71,11 +71,12 @@ htable_collation_is_bytewise(Oid collation)
 
 	if (compat_collate_is_c(collation))
 		return true;
-	name = collation == DEFAULT_COLLATION_OID ?
-		libc_locale_name_from_catalog(DATABASEOID, MyDatabaseId, Anum_pg_database_datlocprovider,
-									  Anum_pg_database_datcollate) :
-		libc_locale_name_from_catalog(COLLOID, collation, Anum_pg_collation_collprovider,
-									  Anum_pg_collation_collcollate);
+	if (collation == DEFAULT_COLLATION_OID)
+		name = libc_locale_name_from_catalog(DATABASEOID, MyDatabaseId, Anum_pg_database_datlocprovider,
+											 Anum_pg_database_datcollate);
+	else
+		name = libc_locale_name_from_catalog(COLLOID, collation, Anum_pg_collation_collprovider,
+											 Anum_pg_collation_collcollate);
 	return name != NULL && strncmp(name, "C.", 2) == 0 && locale_has_no_collation_rules(name);
 }
 
@@ -88,16 +89,28 @@ htable_describe_collation(StringInfo out, Oid collation)
 		{"colliculocale", "daticulocale"}, {"colllocale", "datlocale"}, {"collicurules", "daticurules"}
 	};
 	bool		is_default = collation == DEFAULT_COLLATION_OID;
-	int			cache = is_default ? DATABASEOID : COLLOID;
-	HeapTuple	tuple = SearchSysCache1(cache, ObjectIdGetDatum(is_default ? MyDatabaseId : collation));
+	int			cache = COLLOID;
+	Oid			catalog = CollationRelationId;
+	Oid			object = collation;
+	HeapTuple	tuple;
 
+	if (is_default)
+	{
+		cache = DATABASEOID;
+		catalog = DatabaseRelationId;
+		object = MyDatabaseId;
+	}
+	tuple = SearchSysCache1(cache, ObjectIdGetDatum(object));
 	appendStringInfo(out, " %s %d", GetDatabaseEncodingName(), get_collation_isdeterministic(collation));
 	for (int i = 0; i < lengthof(columns); i++)
 	{
-		AttrNumber	attnum = get_attnum(is_default ? DatabaseRelationId : CollationRelationId, columns[i][is_default]);
-		bool		is_null = true;
-		Datum		value = attnum != InvalidAttrNumber ? SysCacheGetAttr(cache, tuple, attnum, &is_null) : (Datum) 0;
+		AttrNumber	attnum = get_attnum(catalog, columns[i][is_default]);
+		bool		is_null;
+		Datum		value;
 
+		if (attnum == InvalidAttrNumber)
+			continue;
+		value = SysCacheGetAttr(cache, tuple, attnum, &is_null);
 		if (!is_null)
 			appendStringInfo(out, " %s", i == 0 ? psprintf("%c", DatumGetChar(value)) : TextDatumGetCString(value));
 	}

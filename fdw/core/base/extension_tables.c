@@ -54,9 +54,13 @@ Relation
 htable_open_any_extension_table(const char *name, LOCKMODE mode)
 {
 	HeapTuple	row = htable_extension_row(NULL);
-	Form_pg_extension extension = row != NULL ? (Form_pg_extension) GETSTRUCT(row) : NULL;
-	Oid			relid = extension != NULL ? get_relname_relid(name, extension->extnamespace) : InvalidOid;
+	Form_pg_extension extension;
+	Oid			relid;
 
+	if (row == NULL)
+		return NULL;
+	extension = (Form_pg_extension) GETSTRUCT(row);
+	relid = get_relname_relid(name, extension->extnamespace);
 	/* If the installed version lacks this table, any user may have created one of the same name. */
 	if (!OidIsValid(relid) || getExtensionOfObject(RelationRelationId, relid) != extension->oid)
 		return NULL;
@@ -96,9 +100,9 @@ htable_require_extension_table(const char *name, int ncolumns, LOCKMODE mode)
 Relation
 htable_open_table_index(Relation table, int ncolumns, const AttrNumber *columns)
 {
-	foreach_oid(oid, RelationGetIndexList(table))
+	foreach_oid(index_oid, RelationGetIndexList(table))
 	{
-		Relation	index = index_open(oid, AccessShareLock);
+		Relation	index = index_open(index_oid, AccessShareLock);
 
 		if (index->rd_index->indisvalid && index->rd_index->indnatts == ncolumns &&
 			heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) &&
@@ -126,7 +130,8 @@ insert_index_entry(Relation table, Relation index, const Datum *row, const bool 
 	{
 		int			column = info->ii_IndexAttrNumbers[i] - 1;
 
-		values[i] = (nulls[i] = column < 0 || row_nulls[column]) ? 0 : row[column];
+		nulls[i] = column < 0 || row_nulls[column];
+		values[i] = nulls[i] ? 0 : row[column];
 	}
 	index_insert(index, values, nulls, tid, table, UNIQUE_CHECK_NO, false, info);
 }
@@ -134,9 +139,9 @@ insert_index_entry(Relation table, Relation index, const Datum *row, const bool 
 static void
 insert_index_entries(Relation table, const Datum *row, const bool *nulls, ItemPointer tid)
 {
-	foreach_oid(oid, RelationGetIndexList(table))
+	foreach_oid(index_oid, RelationGetIndexList(table))
 	{
-		Relation	index = index_open(oid, RowExclusiveLock);
+		Relation	index = index_open(index_oid, RowExclusiveLock);
 
 		/* The index htable_load_before_select stays empty.  The role may be unable to evaluate its predicate. */
 		if (index->rd_index->indisready && heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
@@ -280,14 +285,19 @@ void
 htable_remove_toasted_tuple(Relation table, HeapTuple tuple, AttrNumber column)
 {
 	const bytea *value = stored_column(table, tuple, column);
-	Relation	toast = VARATT_IS_EXTERNAL(value) ? table_open(table->rd_rel->reltoastrelid, RowExclusiveLock) : NULL;
-	List	   *chunks = toast != NULL ? read_chunks(value, SnapshotSelf, NULL) : NIL;
-	ListCell   *lc;
+	Relation	toast;
+	List	   *chunks;
 
+	if (!VARATT_IS_EXTERNAL(value))
+	{
+		htable_remove_tuple(table, &tuple->t_self);
+		return;
+	}
+	toast = table_open(table->rd_rel->reltoastrelid, RowExclusiveLock);
+	chunks = read_chunks(value, SnapshotSelf, NULL);
 	htable_remove_tuple(table, &tuple->t_self);
-	foreach(lc, chunks)
-		htable_remove_tuple(toast, lfirst(lc));
+	foreach_ptr(ItemPointerData, chunk_tid, chunks)
+		htable_remove_tuple(toast, chunk_tid);
 	list_free_deep(chunks);
-	if (toast != NULL)
-		table_close(toast, NoLock);
+	table_close(toast, NoLock);
 }

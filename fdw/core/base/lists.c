@@ -20,11 +20,9 @@ htable_columns_list(const Bitmapset *set)
 bool
 htable_list_has_name(const List *names, const char *name)
 {
-	ListCell   *lc;
-
-	foreach(lc, names)
+	foreach_ptr(const char, listed_name, names)
 	{
-		if (strcmp(lfirst(lc), name) == 0)
+		if (strcmp(listed_name, name) == 0)
 			return true;
 	}
 	return false;

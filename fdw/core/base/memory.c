@@ -15,7 +15,9 @@ context_alloc(void *context, size_t size)
 static void *
 context_realloc(void *context, void *ptr, size_t size)
 {
-	return ptr == NULL ? context_alloc(context, size) : compat_repalloc_no_oom(context, ptr, size);
+	if (ptr == NULL)
+		return context_alloc(context, size);
+	return compat_repalloc_no_oom(context, ptr, size);
 }
 
 void

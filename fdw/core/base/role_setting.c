@@ -25,7 +25,9 @@
 static Oid
 current_security_definer_role(void)
 {
-	return InLocalUserIdChange() || InSecurityRestrictedOperation() ? GetUserId() : InvalidOid;
+	if (InLocalUserIdChange() || InSecurityRestrictedOperation())
+		return GetUserId();
+	return InvalidOid;
 }
 
 int
@@ -115,10 +117,13 @@ running_function_sets_guc(Oid role, const char *name)
 	while (stack != NULL && (tuple = systable_getnext(scan)) != NULL)
 	{
 		Form_pg_proc function = (Form_pg_proc) GETSTRUCT(tuple);
-		bool		fits = OidIsValid(role) ? function->prosecdef && function->proowner == role :
-			function->prorettype == TRIGGEROID;
+		bool		is_candidate;
 
-		if (!fits || !function_may_be_on_call_stack(function, stack))
+		if (OidIsValid(role))
+			is_candidate = function->prosecdef && function->proowner == role;
+		else
+			is_candidate = function->prorettype == TRIGGEROID;
+		if (!is_candidate || !function_may_be_on_call_stack(function, stack))
 			continue;
 		sets = function_has_set_clause(tuple, RelationGetDescr(catalog), name);
 		if (!sets)
@@ -160,7 +165,9 @@ htable_role_setting_finish_define(HtableRoleSetting *setting, const char *name)
 static Oid
 role_that_set_value(const HtableRoleValue *current)
 {
-	return OidIsValid(current->role) && OidIsValid(current_security_definer_role()) ? current->role : GetOuterUserId();
+	if (OidIsValid(current->role) && OidIsValid(current_security_definer_role()))
+		return current->role;
+	return GetOuterUserId();
 }
 
 /* Could the role have run the statement itself, without the views and rules that it came from? */

@@ -130,8 +130,11 @@ static dsm_segment *
 attach_segment(const char *name, Size size, dsm_handle handle)
 {
 	SegmentHeader header = make_segment_header(name, size, handle);
-	dsm_segment *segment = handle == DSM_HANDLE_INVALID || dsm_find_mapping(handle) != NULL ? NULL : dsm_attach(handle);
+	dsm_segment *segment;
 
+	if (handle == DSM_HANDLE_INVALID || dsm_find_mapping(handle) != NULL)
+		return NULL;
+	segment = dsm_attach(handle);
 	if (segment == NULL)
 		return NULL;
 	if (dsm_segment_map_length(segment) >= SEGMENT_HEADER_SIZE + size &&

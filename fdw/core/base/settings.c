@@ -70,9 +70,11 @@ define_role_scoped_enable_guc(const char *name, const char *description, HtableR
 bool
 htable_placeholder_has_initial_value(const char *name)
 {
-	const char *initial = IsUnderPostmaster && GetConfigOption(name, true, false) != NULL ?
-		GetConfigOptionResetString(name) : NULL;
+	const char *initial;
 
+	if (!IsUnderPostmaster || GetConfigOption(name, true, false) == NULL)
+		return false;
+	initial = GetConfigOptionResetString(name);
 	if (initial == NULL || initial[0] != '\0')
 		return initial != NULL;
 

@@ -87,7 +87,9 @@ update_account(int64 rows, int64 least)
 	TimestampTz statement = GetCurrentStatementStartTimestamp();
 
 	SpinLockAcquire(&account->mutex);
-	rows = Max(rows + (account->statement == statement ? account->rows : 0), least);
+	if (account->statement == statement)
+		rows += account->rows;
+	rows = Max(rows, least);
 	account->statement = statement;
 	account->rows = rows;
 	SpinLockRelease(&account->mutex);
@@ -140,15 +142,20 @@ htable_budget_resume_query(const EState *estate)
 {
 	const int64 *count = htable_registry_find(&suspended_queries, estate);
 
-	return account != NULL ? update_account(0, count != NULL ? *count : 0) : 0;
+	if (account == NULL)
+		return 0;
+	return update_account(0, count != NULL ? *count : 0);
 }
 
 void
 htable_budget_suspend_query(const EState *estate, int64 rows_before)
 {
-	int64		rows = account != NULL ? update_account(0, 0) - rows_before : 0;
+	int64		rows;
 	int64	   *count;
 
+	if (account == NULL)
+		return;
+	rows = update_account(0, 0) - rows_before;
 	if (rows <= 0)
 		return;
 	count = htable_registry_find(&suspended_queries, estate);
