@@ -33,13 +33,17 @@ write_value_of_logical_type(AvroWalk *walk, const rc_avro_value *value)
 		initStringInfo(text);
 	resetStringInfo(text);
 	if (!htable_avro_append_text_form(value, true, text, walk->json->bad))
-		return walk->style.raw_fallback && (type->kind == RC_AVRO_INT || type->kind == RC_AVRO_LONG ?
-											htable_json_integer(walk->json, value->integer) :
-											htable_json_bytes(walk->json, value->bytes, false));
-	return type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL ?
-		htable_json_number(walk->json, text->data) :
-		htable_json_string(walk->json, htable_text_bytes(walk->json->is_jsonb ? pstrdup(text->data) : text->data),
-						   false);
+	{
+		if (!walk->style.raw_fallback)
+			return false;
+		if (type->kind == RC_AVRO_INT || type->kind == RC_AVRO_LONG)
+			return htable_json_integer(walk->json, value->integer);
+		return htable_json_bytes(walk->json, value->bytes, false);
+	}
+	if (type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL)
+		return htable_json_number(walk->json, text->data);
+	return htable_json_string(walk->json, htable_text_bytes(walk->json->is_jsonb ? pstrdup(text->data) : text->data),
+							  false);
 }
 
 static bool write_value(AvroWalk *walk, const rc_avro_value *value);
@@ -65,10 +69,16 @@ write_object_or_array(AvroWalk *walk, const rc_avro_type *type)
 										   type->kind == RC_AVRO_ARRAY ? WJB_BEGIN_ARRAY : WJB_BEGIN_OBJECT);
 
 	check_stack_depth();
-	for (int i = 0; good && type->kind == RC_AVRO_RECORD && i < type->count; i++)
-		good = write_member(walk, &type->names[i], type->parts[i]);
-	while (good && type->kind != RC_AVRO_RECORD && rc_avro_next_item(&walk->cursor, &left, key))
-		good = write_member(walk, key, type->parts[0]);
+	if (type->kind == RC_AVRO_RECORD)
+	{
+		for (int i = 0; good && i < type->count; i++)
+			good = write_member(walk, &type->names[i], type->parts[i]);
+	}
+	else
+	{
+		while (good && rc_avro_next_item(&walk->cursor, &left, key))
+			good = write_member(walk, key, type->parts[0]);
+	}
 	return good && htable_json_bracket(walk->json, type->kind == RC_AVRO_ARRAY ? WJB_END_ARRAY : WJB_END_OBJECT);
 }
 
@@ -89,7 +99,9 @@ write_bare_value(AvroWalk *walk, const rc_avro_value *value)
 		return htable_json_float(walk->json, value->real, kind == RC_AVRO_FLOAT);
 	if (kind == RC_AVRO_BOOLEAN)
 		return htable_json_boolean(walk->json, value->integer != 0);
-	return kind == RC_AVRO_NULL ? htable_json_null(walk->json) : htable_json_bytes(walk->json, value->bytes, false);
+	if (kind == RC_AVRO_NULL)
+		return htable_json_null(walk->json);
+	return htable_json_bytes(walk->json, value->bytes, false);
 }
 
 /* Returns the full name of a record, enum or fixed, and otherwise the name of the type's kind. */
@@ -105,13 +117,20 @@ name_of_branch(const rc_avro_type *type)
 }
 
 /* A null needs no name, and neither does an optional value: a union of one type and null. */
-static bool
-write_value(AvroWalk *walk, const rc_avro_value *value)
+static inline bool
+is_branch_that_needs_name(const rc_avro_value *value)
 {
 	const rc_avro_type *declared = value->declared;
 
-	if (!walk->style.names_branches || declared->kind != RC_AVRO_UNION || value->type->kind == RC_AVRO_NULL ||
-		(declared->count == 2 && declared->parts[1 - value->branch]->kind == RC_AVRO_NULL))
+	if (declared->kind != RC_AVRO_UNION || value->type->kind == RC_AVRO_NULL)
+		return false;
+	return declared->count != 2 || declared->parts[1 - value->branch]->kind != RC_AVRO_NULL;
+}
+
+static bool
+write_value(AvroWalk *walk, const rc_avro_value *value)
+{
+	if (!walk->style.names_branches || !is_branch_that_needs_name(value))
 		return write_bare_value(walk, value);
 	return htable_json_bracket(walk->json, WJB_BEGIN_OBJECT) && write_string(walk, name_of_branch(value->type), true) &&
 		write_bare_value(walk, value) && htable_json_bracket(walk->json, WJB_END_OBJECT);

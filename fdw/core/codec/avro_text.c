@@ -85,13 +85,20 @@ htable_avro_to_time(const rc_avro_value *value, TimeADT *time, HtableBadValue *b
 bool
 htable_avro_to_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
 {
-	bool		in_ms = value->type->per_second == 1000;
-	int64		number = value->type->per_second == NSECS_PER_SEC ? htable_round_nanoseconds(value->integer) :
-		value->integer;
+	int64		number = value->integer;
+	int64		epoch_shift = HTABLE_EPOCH_SHIFT_MS * 1000;
+	int64		usecs_per_unit = 1;
 
+	if (value->type->per_second == NSECS_PER_SEC)
+		number = htable_round_nanoseconds(number);
+	else if (value->type->per_second == 1000)
+	{
+		epoch_shift = HTABLE_EPOCH_SHIFT_MS;
+		usecs_per_unit = 1000;
+	}
 	/* The epoch is shifted first, since PostgreSQL's last years do not fit into microseconds since 1970. */
-	if (pg_sub_s64_overflow(number, HTABLE_EPOCH_SHIFT_MS * (in_ms ? 1 : 1000), timestamp) ||
-		pg_mul_s64_overflow(*timestamp, in_ms ? 1000 : 1, timestamp) || !IS_VALID_TIMESTAMP(*timestamp))
+	if (pg_sub_s64_overflow(number, epoch_shift, timestamp) ||
+		pg_mul_s64_overflow(*timestamp, usecs_per_unit, timestamp) || !IS_VALID_TIMESTAMP(*timestamp))
 		return report_out_of_range("timestamp", value->integer, bad);
 	return *value->type->calendar == RC_AVRO_GREGORIAN || value->type->logical != RC_AVRO_TIMESTAMP ||
 		hybrid_to_gregorian_timestamp(value, timestamp, bad);

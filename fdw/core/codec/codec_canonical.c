@@ -53,6 +53,24 @@ decode_canonical_spelling(HtableCodec *codec, const char *data, Size len, Datum 
 	return same || htable_report_format_mismatch(codec, data, len, bad);
 }
 
+static bool
+type_has_canonical_spelling(Oid type)
+{
+	switch (type)
+	{
+		case NUMERICOID:
+		case BPCHAROID:
+		case UUIDOID:
+		case BOOLOID:
+		case INETOID:
+		case MACADDROID:
+		case MACADDR8OID:
+			return true;
+		default:
+			return type_is_enum(type);
+	}
+}
+
 const char *
 htable_make_codec_kind_canonical(HtableCodecState *state, HtableCodecKind *kind)
 {
@@ -62,8 +80,7 @@ htable_make_codec_kind_canonical(HtableCodecState *state, HtableCodecKind *kind)
 		return "Its values have only one spelling without the option.";
 	if ((type == NUMERICOID || type == BPCHAROID) && state->base_typmod < 0)
 		return "Equal values are written differently unless the type has a scale or length.";
-	if (type != NUMERICOID && type != BPCHAROID && type != UUIDOID && type != BOOLOID && type != INETOID &&
-		type != MACADDROID && type != MACADDR8OID && !type_is_enum(type))
+	if (!type_has_canonical_spelling(type))
 		return "This type has no canonical spelling. Encoding \"postgres\" pushes down more types.";
 	*kind = (HtableCodecKind) {
 		type, decode_canonical_spelling, kind->encode, true, HTABLE_KEY_BYTES, type == UUIDOID ? UUID_TEXT_LEN : 0,

@@ -179,8 +179,11 @@ parse_stored_number(const HtableCodec *codec, const char *data, Size len)
 	if (codec->counting->is_reversed_text)
 		return (PG_INT64_MAX - parse_digits_unchecked(htable_complemented_copy(data, len), len)) & PG_INT64_MAX;
 	if (!codec->counting->is_binary)
-		return (int64) (len > 0 && data[0] == '-' ? 0 - parse_digits_unchecked(data + 1, len - 1) :
-						parse_digits_unchecked(data, len));
+	{
+		if (len > 0 && data[0] == '-')
+			return (int64) (0 - parse_digits_unchecked(data + 1, len - 1));
+		return (int64) parse_digits_unchecked(data, len);
+	}
 	Assert(len == codec->width && len <= sizeof(bytes));
 	memcpy(bytes, data, len);
 	if (!codec->is_offset)
@@ -234,15 +237,17 @@ htable_report_format_mismatch(const HtableCodec *codec, const char *data, Size l
 {
 	const HtableFormatUnits *format_units = codec->counting;
 	bool		is_time = format_units != NULL && !htable_type_is_integer(format_units->type);
-	bool		has_digits = is_time && format_units->format.kind == HTABLE_SPELL_EPOCH && !format_units->is_binary &&
-		codec->width > 0;
+	bool		is_decimal_epoch = is_time && format_units->format.kind == HTABLE_SPELL_EPOCH &&
+		!format_units->is_binary;
+	const char *digits_remark = "";
 
+	if (is_decimal_epoch && codec->width > 0)
+		digits_remark = psprintf(" with %d digits", codec->width);
 	if (codec->descending)
 		data = htable_complemented_copy(data, len);
 	return htable_bad_value(bad, is_time ? ERRCODE_INVALID_DATETIME_FORMAT : ERRCODE_INVALID_TEXT_REPRESENTATION,
 							"\"%s\" is not a value of type %s in format \"%s\"%s", htable_show_bytes(data, len),
-							format_type_with_typemod(codec->typid, codec->typmod), codec->format,
-							has_digits ? psprintf(" with %d digits", codec->width) : "");
+							format_type_with_typemod(codec->typid, codec->typmod), codec->format, digits_remark);
 }
 
 static Datum
@@ -250,10 +255,7 @@ unit_count_to_datum(const HtableFormatUnits *format_units, int64 count)
 {
 	int64		number = (count - format_units->origin) * format_units->datum_per_count;
 
-	if (format_units->type == INT2OID)
-		return Int16GetDatum((int16) number);
-	return format_units->type == INT4OID || format_units->type == DATEOID ? Int32GetDatum((int32) number) :
-		Int64GetDatum(number);
+	return htable_datum_of_internal_number(format_units->type, number);
 }
 
 static bool
@@ -263,6 +265,7 @@ decode_formatted_value(HtableCodec *codec, const char *data, Size len, Datum *va
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
 	int64		number = 0;
 	int64		count;
+	int			spelled_len;
 
 	if (format_units->is_binary && len != codec->width)
 		return htable_bad_length(bad, len, codec->width);
@@ -274,9 +277,15 @@ decode_formatted_value(HtableCodec *codec, const char *data, Size len, Datum *va
 		count = format_units->rounds ? htable_round_nanoseconds(number) : number / format_units->scale;
 	}
 	if (pg_sub_s64_overflow(count, format_units->shift, &count) ||
-		count < format_units->least || count > format_units->greatest ||
-		(format_units->rounds ? put_stored_number(codec, number, spelled) :
-		 htable_format_put(codec, count, spelled)) != len || memcmp(spelled, data, len) != 0)
+		count < format_units->least || count > format_units->greatest)
+		return htable_report_format_mismatch(codec, data, len, bad);
+
+	/* Parsing is lenient, so the bytes are valid only if encoding gives them again. */
+	if (format_units->rounds)
+		spelled_len = put_stored_number(codec, number, spelled);
+	else
+		spelled_len = htable_format_put(codec, count, spelled);
+	if (spelled_len != len || memcmp(spelled, data, len) != 0)
 		return htable_report_format_mismatch(codec, data, len, bad);
 	*value = unit_count_to_datum(format_units, count);
 	return true;
@@ -290,24 +299,28 @@ raise_value_not_in_format(HtableCodec *codec, Datum value, bool is_in_range)
 	char	   *least = OutputFunctionCall(&codec->typoutput, unit_count_to_datum(format_units, format_units->least));
 	char	   *greatest = OutputFunctionCall(&codec->typoutput,
 											  unit_count_to_datum(format_units, format_units->greatest));
+	int			sqlstate = ERRCODE_DATETIME_VALUE_OUT_OF_RANGE;
 
+	if (htable_type_is_integer(format_units->type))
+		sqlstate = ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE;
+	if (!is_in_range)
+		ereport(ERROR,
+				(errcode(sqlstate),
+				 errmsg("value \"%s\" cannot be written in format \"%s\"", shown, codec->format),
+				 errdetail("The column holds values from %s to %s.", least, greatest)));
 	ereport(ERROR,
-			(errcode(htable_type_is_integer(format_units->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE :
-					 ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+			(errcode(sqlstate),
 			 errmsg("value \"%s\" cannot be written in format \"%s\"", shown, codec->format),
-			 is_in_range ? errdetail("The value is more precise than the format.")
-			 : errdetail("The column holds values from %s to %s.", least, greatest),
-			 is_in_range ? errhint("Use date_trunc, or declare a precision, as in timestamptz(%d).",
-								   format_units->datum_per_count >= USECS_PER_SEC ? 0 : 3) : 0));
+			 errdetail("The value is more precise than the format."),
+			 errhint("Use date_trunc, or declare a precision, as in timestamptz(%d).",
+					 format_units->datum_per_count >= USECS_PER_SEC ? 0 : 3)));
 }
 
 static void
 encode_formatted_value(HtableCodec *codec, Datum value, StringInfo out)
 {
 	const HtableFormatUnits *format_units = codec->counting;
-	Oid			type = format_units->type;
-	int64		number = type == INT2OID ? DatumGetInt16(value) :
-		type == INT4OID || type == DATEOID ? DatumGetInt32(value) : DatumGetInt64(value);
+	int64		number = htable_internal_number_of_datum(format_units->type, value);
 	int64		count = number / format_units->datum_per_count + format_units->origin;
 	bool		is_in_range = count >= format_units->least && count <= format_units->greatest;
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
@@ -332,11 +345,16 @@ resolve_canonical_format(HtableFormatUnits *format_units, const HtableCodecState
 		htable_parse_format_option("YYYY-MM-DD", &format_units->format);
 	else
 	{
+		const char *date = type == TIMEOID ? "" : "YYYY-MM-DD ";
+		const char *fraction = "";
+		const char *zone = "";
+
 		format_units->trims_fraction = state->base_typmod != 0;
-		htable_parse_format_option(psprintf("%sHH24:MI:SS%s%s", type == TIMEOID ? "" : "YYYY-MM-DD ",
-											format_units->trims_fraction ? ".US" : "",
-											type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT ? "+00" : ""),
-								   &format_units->format);
+		if (format_units->trims_fraction)
+			fraction = ".US";
+		if (type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT)
+			zone = "+00";
+		htable_parse_format_option(psprintf("%sHH24:MI:SS%s%s", date, fraction, zone), &format_units->format);
 	}
 }
 
@@ -357,11 +375,13 @@ set_unit_and_type_range(HtableFormatUnits *format_units, const HtableCodec *code
 	if (format->kind == HTABLE_SPELL_EPOCH && format_units->unit == 1 && type != TIMEOID)
 		format_units->shift = UNIX_TO_POSTGRES_EPOCH_US;
 	format_units->datum_per_count = type == DATEOID ? 1 : format_units->unit;
-	format_units->origin = type == TIMEOID || format_units->unit == 1 ?
-		0 : UNIX_TO_POSTGRES_EPOCH_US / format_units->unit;
+	if (type == TIMEOID || format_units->unit == 1)
+		format_units->origin = 0;
+	else
+		format_units->origin = UNIX_TO_POSTGRES_EPOCH_US / format_units->unit;
 	if (htable_type_is_integer(type))
 	{
-		format_units->greatest = type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
+		format_units->greatest = htable_integer_type_max(type);
 		format_units->least = -format_units->greatest - 1;
 	}
 	else if (type == TIMEOID)
@@ -376,8 +396,10 @@ set_unit_and_type_range(HtableFormatUnits *format_units, const HtableCodec *code
 	else
 	{
 		format_units->least = MIN_TIMESTAMP / format_units->unit + format_units->origin;
-		format_units->greatest = (type == DATEOID ? DATE_END_JULIAN - POSTGRES_EPOCH_JDATE :
-								  END_TIMESTAMP / format_units->unit) + format_units->origin - 1;
+		if (type == DATEOID)
+			format_units->greatest = DATE_END_JULIAN - POSTGRES_EPOCH_JDATE + format_units->origin - 1;
+		else
+			format_units->greatest = END_TIMESTAMP / format_units->unit + format_units->origin - 1;
 	}
 }
 
@@ -390,17 +412,28 @@ limit_to_stored_range(HtableFormatUnits *format_units, int64 least, int64 greate
 	format_units->greatest = Min(format_units->greatest, greatest / format_units->scale - format_units->shift);
 }
 
+/* Four bytes hold every date in days, and every time of day in units coarser than microseconds. */
+static int
+default_binary_width(const HtableFormatUnits *format_units)
+{
+	bool		fits_int32;
+
+	if (format_units->type == TIMEOID)
+		fits_int32 = format_units->format.unit > 1;
+	else
+		fits_int32 = format_units->format.unit == USECS_PER_DAY;
+	return fits_int32 ? sizeof(int32) : sizeof(int64);
+}
+
 /* Sets the width and range of a binary format.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
 set_binary_format_width(HtableFormatUnits *format_units, HtableCodec *codec, const HtableColumnOptions *options)
 {
-	bool		fits_int = format_units->type == TIMEOID ? format_units->format.unit > 1 :
-		format_units->format.unit == USECS_PER_DAY;
 	int64		least;
 	int64		greatest;
 
-	codec->width = format_units->format.width = options->length > 0 ? options->length :
-		fits_int ? sizeof(int32) : sizeof(int64);
+	format_units->format.width = options->length > 0 ? options->length : default_binary_width(format_units);
+	codec->width = format_units->format.width;
 	codec->is_unsigned = options->is_unsigned;
 	codec->is_offset = options->is_unsigned || options->order == HTABLE_ORDER_DESC;
 	if (codec->width > sizeof(int64) - options->is_unsigned)
@@ -432,9 +465,10 @@ set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState
 	}
 	if (format->width > HTABLE_FORMAT_OPTION_MAX_LEN)
 		return psprintf("Its \"length\" must be at most %d.", HTABLE_FORMAT_OPTION_MAX_LEN);
-	if (format->width > 0)
-		limit_to_stored_range(format_units, least,
-							  format->width > INT64_SAFE_DIGITS ? PG_INT64_MAX : power_of_ten(format->width) - 1);
+	if (format->width > INT64_SAFE_DIGITS)
+		limit_to_stored_range(format_units, least, PG_INT64_MAX);
+	else if (format->width > 0)
+		limit_to_stored_range(format_units, least, power_of_ten(format->width) - 1);
 	else
 		limit_to_stored_range(format_units, PG_INT64_MIN, PG_INT64_MAX);
 	return NULL;
@@ -469,8 +503,12 @@ init_integer_or_datetime_format(HtableCodecState *state, HtableFormatUnits *form
 	if (format_units->is_reversed_text)
 		reason = set_reversed_time_width(format_units, options);
 	else if (format->kind != HTABLE_SPELL_PATTERN)
-		reason = format_units->is_binary ? set_binary_format_width(format_units, codec, options) :
-			set_decimal_format_width(format_units, state, options);
+	{
+		if (format_units->is_binary)
+			reason = set_binary_format_width(format_units, codec, options);
+		else
+			reason = set_decimal_format_width(format_units, state, options);
+	}
 	format_units->rounds = format->in_nanoseconds && format_units->unit == 1 && !state->in_key;
 	*kind = (HtableCodecKind) {
 		format_units->type, decode_formatted_value, encode_formatted_value, !format_units->rounds,
@@ -495,12 +533,15 @@ choose_codec_kind_for_format(HtableCodecState *state, const HtableColumnOptions 
 	HtableEncoding encoding = options->encoding;
 	Oid			type = state->base_type;
 	bool		is_time = type == DATEOID || type == TIMEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID;
+	bool		is_text = encoding == HTABLE_ENCODING_TEXT || encoding == HTABLE_ENCODING_HIVE;
+	bool		is_epoch_as_number;
 
 	htable_parse_format_option(options->format, format);
 	format_units->type = type;
 	format_units->is_binary = encoding == HTABLE_ENCODING_BINARY || encoding == HTABLE_ENCODING_HIVE_BINARY;
-	if (encoding != HTABLE_ENCODING_TEXT && encoding != HTABLE_ENCODING_HIVE &&
-		(format->kind != HTABLE_SPELL_EPOCH || (!format_units->is_binary && encoding != HTABLE_ENCODING_JSON)))
+	is_epoch_as_number = format->kind == HTABLE_SPELL_EPOCH &&
+		(format_units->is_binary || encoding == HTABLE_ENCODING_JSON);
+	if (!is_text && !is_epoch_as_number)
 		return psprintf("Encoding \"%s\" has its own bytes. "
 						"If the column is stored as text, give it encoding \"text\".", htable_encoding_name(encoding));
 	format_units->is_reversed_text = !format_units->is_binary && options->order == HTABLE_ORDER_DESC;
@@ -548,25 +589,34 @@ htable_codec_finer_unit(const HtableCodec *codec)
 	if (type != TIMESTAMPOID && type != TIMESTAMPTZOID && type != DATEOID)
 		return NULL;
 	if (format == NULL)
-		return codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_ORDERED ?
-			"microseconds" : NULL;
+	{
+		if (codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_ORDERED)
+			return "microseconds";
+		return NULL;
+	}
 	if (format->kind != HTABLE_SPELL_EPOCH || format->in_nanoseconds || format->unit > USECS_PER_SEC)
 		return NULL;
-	return format->unit == USECS_PER_SEC ? "milliseconds" : format->unit == 1 ? "nanoseconds" : "microseconds";
+	if (format->unit == USECS_PER_SEC)
+		return "milliseconds";
+	return format->unit == 1 ? "nanoseconds" : "microseconds";
 }
 
 bool
 htable_value_suggests_finer_unit(const HtableCodec *codec, Datum value)
 {
-	int64		ms = ((const HtableCodecState *) codec)->base_type == DATEOID ? DatumGetDateADT(value) * MS_PER_DAY :
-		DatumGetTimestamp(value) / 1000;
+	int64		ms;
 
+	if (((const HtableCodecState *) codec)->base_type == DATEOID)
+		ms = DatumGetDateADT(value) * MS_PER_DAY;
+	else
+		ms = DatumGetTimestamp(value) / 1000;
 	return htable_instant_is_plausible((ms + HTABLE_EPOCH_SHIFT_MS) / 1000);
 }
 
 bool
 htable_codecs_have_same_format(const HtableCodec *a, const HtableCodec *b)
 {
-	return a->format == NULL || b->format == NULL ? a->format == b->format :
-		strcmp(a->format, b->format) == 0 && a->typmod == b->typmod;
+	if (a->format == NULL || b->format == NULL)
+		return a->format == b->format;
+	return strcmp(a->format, b->format) == 0 && a->typmod == b->typmod;
 }

@@ -67,8 +67,12 @@ htable_decode_offset_binary(HtableCodec *codec, const char *data, Size len, Datu
 
 	if (unlikely(!htable_offset_binary_read(codec, data, len, &number, bad)))
 		return false;
-	*value = type == INT2OID ? Int16GetDatum((int16) number) :
-		type == INT4OID ? Int32GetDatum((int32) number) : Int64GetDatum(number);
+	if (type == INT2OID)
+		*value = Int16GetDatum((int16) number);
+	else if (type == INT4OID)
+		*value = Int32GetDatum((int32) number);
+	else
+		*value = Int64GetDatum(number);
 	return true;
 }
 
@@ -76,10 +80,16 @@ void
 htable_encode_offset_binary(HtableCodec *codec, Datum value, StringInfo out)
 {
 	Oid			type = ((HtableCodecState *) codec)->base_type;
-	int64		number = type == INT2OID ? DatumGetInt16(value) :
-		type == INT4OID ? DatumGetInt32(value) : DatumGetInt64(value);
+	int64		number;
 	int64		least;
 	int64		greatest;
+
+	if (type == INT2OID)
+		number = DatumGetInt16(value);
+	else if (type == INT4OID)
+		number = DatumGetInt32(value);
+	else
+		number = DatumGetInt64(value);
 
 	/* A signed integer has the width of its type, so only an unsigned one can be out of range. */
 	htable_offset_limits(codec, &least, &greatest);
@@ -98,11 +108,21 @@ decode_wide_integer(HtableCodec *codec, const char *data, Size len, Datum *value
 {
 	Oid			type = ((HtableCodecState *) codec)->base_type;
 	int64		number;
+	int64		narrowed;
 
 	if (unlikely(!htable_offset_binary_read(codec, data, len, &number, bad)))
 		return false;
-	*value = type == INT2OID ? Int16GetDatum((int16) number) : Int32GetDatum((int32) number);
-	return likely(number == (type == INT2OID ? (int16) number : (int32) number)) ||
+	if (type == INT2OID)
+	{
+		narrowed = (int16) number;
+		*value = Int16GetDatum((int16) number);
+	}
+	else
+	{
+		narrowed = (int32) number;
+		*value = Int32GetDatum((int32) number);
+	}
+	return likely(number == narrowed) ||
 		htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE, "value \"%lld\" is out of range for type %s",
 						 (long long) number, format_type_be(type));
 }

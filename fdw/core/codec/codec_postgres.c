@@ -100,10 +100,18 @@ decode_float(HtableCodec *codec, const char *data, Size len, Datum *value, Htabl
 	if (unlikely(len != codec->width))
 		return htable_bad_length(bad, len, codec->width);
 	memcpy(ordered + 1, data, len);
-	if (!(is_real ? rc_ordered_get_float(in, &real) : rc_ordered_get_double(in, &number)) ||
-		(codec_is_for_row_key(codec) && is_negative_zero(is_real ? real : number)))
-		return htable_postgres_report_malformed(codec, data, len, bad);
-	*value = is_real ? Float4GetDatum(real) : Float8GetDatum(number);
+	if (is_real)
+	{
+		if (!rc_ordered_get_float(in, &real) || (codec_is_for_row_key(codec) && is_negative_zero(real)))
+			return htable_postgres_report_malformed(codec, data, len, bad);
+		*value = Float4GetDatum(real);
+	}
+	else
+	{
+		if (!rc_ordered_get_double(in, &number) || (codec_is_for_row_key(codec) && is_negative_zero(number)))
+			return htable_postgres_report_malformed(codec, data, len, bad);
+		*value = Float8GetDatum(number);
+	}
 	return true;
 }
 
@@ -154,14 +162,19 @@ decode_short_numeric(const HtableCodecState *state, rc_bytes number, int scale, 
 {
 	int32		typmod = state->base_typmod;
 	int64_t		scaled;
-	int64		limit = 1;
 
 	if (!rc_ordered_numeric_to_scaled(number, scale, &scaled) || scale > RC_ORDERED_SCALED_DIGITS)
 		return false;
-	for (int i = 0; typmod >= 0 && i < Min((typmod - VARHDRSZ) >> 16, RC_ORDERED_SCALED_DIGITS); i++)
-		limit *= 10;
-	if (typmod >= 0 && (scale != htable_numeric_scale(typmod) || scaled >= limit || scaled <= -limit))
-		return false;
+	if (typmod >= 0)
+	{
+		int			precision = (typmod - VARHDRSZ) >> 16;
+		int64		limit = 1;
+
+		for (int i = 0; i < Min(precision, RC_ORDERED_SCALED_DIGITS); i++)
+			limit *= 10;
+		if (scale != htable_numeric_scale(typmod) || scaled >= limit || scaled <= -limit)
+			return false;
+	}
 	*value = NumericGetDatum(int64_div_fast_to_numeric(scaled, scale));
 	return true;
 }
@@ -191,8 +204,9 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 								"value %s has more digits than the column's type", text);
 	if (!state->in_key)
 		text = pad_numeric_text_to_scale(text, scale);
-	return text != NULL ? htable_input(state, text, value, bad) :
-		htable_postgres_report_malformed(codec, data, len, bad);
+	if (text == NULL)
+		return htable_postgres_report_malformed(codec, data, len, bad);
+	return htable_input(state, text, value, bad);
 }
 
 static void
@@ -297,10 +311,15 @@ static void
 write_sortable_interval(const Interval *interval, uint8_t *out)
 {
 	int64		rest = interval->time % USECS_PER_DAY;
-	int64		days = months_and_days_as_days(interval) + interval->time / USECS_PER_DAY - (rest < 0 ? 1 : 0);
+	int64		days = months_and_days_as_days(interval) + interval->time / USECS_PER_DAY;
 
+	if (rest < 0)
+	{
+		days--;
+		rest += USECS_PER_DAY;
+	}
 	rc_binary_put_int64(out, days ^ PG_INT64_MIN);
-	rc_binary_put_int64(out + 8, rest < 0 ? rest + USECS_PER_DAY : rest);
+	rc_binary_put_int64(out + 8, rest);
 	rc_binary_put_int32(out + 16, interval->month);
 	rc_binary_put_int32(out + 20, interval->day);
 }

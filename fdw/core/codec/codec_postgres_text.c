@@ -70,9 +70,14 @@ encode_escaped_bytea(HtableCodec *codec, Datum value, StringInfo out)
 
 	for (Size i = 0; i < VARSIZE_ANY_EXHDR(bytes); i++)
 	{
-		if (in[i] <= BYTEA_ESCAPE_BYTE)
+		uint8_t		byte = in[i];
+
+		if (byte <= BYTEA_ESCAPE_BYTE)
+		{
 			appendStringInfoChar(out, BYTEA_ESCAPE_BYTE);
-		appendStringInfoCharMacro(out, (char) (in[i] <= BYTEA_ESCAPE_BYTE ? in[i] + 1 : in[i]));
+			byte++;
+		}
+		appendStringInfoCharMacro(out, (char) byte);
 	}
 }
 
@@ -173,9 +178,19 @@ text_form_depends_on_session(Oid typid)
 static bool
 type_accepts_no_input(Oid typid)
 {
-	return typid == PG_NODE_TREEOID || typid == PG_NDISTINCTOID || typid == PG_DEPENDENCIESOID ||
-		typid == PG_MCV_LISTOID ||
-		typid == GTSVECTOROID || typid == PG_BRIN_BLOOM_SUMMARYOID || typid == PG_BRIN_MINMAX_MULTI_SUMMARYOID;
+	switch (typid)
+	{
+		case PG_NODE_TREEOID:
+		case PG_NDISTINCTOID:
+		case PG_DEPENDENCIESOID:
+		case PG_MCV_LISTOID:
+		case GTSVECTOROID:
+		case PG_BRIN_BLOOM_SUMMARYOID:
+		case PG_BRIN_MINMAX_MULTI_SUMMARYOID:
+			return true;
+		default:
+			return false;
+	}
 }
 
 bool
@@ -188,8 +203,19 @@ htable_postgres_supports_type(Oid typid)
 static bool
 has_unique_text_form(Oid typid)
 {
-	return typid == INETOID || typid == MACADDROID || typid == MACADDR8OID || typid == BITOID || typid == VARBITOID ||
-		typid == OIDOID || typid == TIMETZOID;
+	switch (typid)
+	{
+		case INETOID:
+		case MACADDROID:
+		case MACADDR8OID:
+		case BITOID:
+		case VARBITOID:
+		case OIDOID:
+		case TIMETZOID:
+			return true;
+		default:
+			return false;
+	}
 }
 
 static const HtableCodecKind text_kind = {
@@ -233,7 +259,9 @@ htable_codec_kind_for_text_form(HtableCodecState *state)
 		case VARCHAROID:
 			return &varchar_kind;
 		case BPCHAROID:
-			return state->in_key || state->base_typmod >= 0 ? &trimmed_kind : &untrimmed_kind;
+			if (state->in_key || state->base_typmod >= 0)
+				return &trimmed_kind;
+			return &untrimmed_kind;
 		case BYTEAOID:
 			return state->in_key ? &escaped_kind : htable_text_kind(type);
 		case NAMEOID:

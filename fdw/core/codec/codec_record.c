@@ -50,7 +50,9 @@ remark_on_framing(rc_avro_framing framing, const char *data, Size len)
 		return "; it may need framing 'container'";
 	if (framing != RC_AVRO_SINGLE_OBJECT && len >= 10 && memcmp(data, "\xC3\x01", 2) == 0)
 		return "; it may need framing 'single_object'";
-	return framing != RC_AVRO_CONFLUENT && len >= 5 && memcmp(data, "\0\0", 2) == 0 ? CONFLUENT_REMARK : "";
+	if (framing != RC_AVRO_CONFLUENT && len >= 5 && memcmp(data, "\0\0", 2) == 0)
+		return CONFLUENT_REMARK;
+	return "";
 }
 
 /* Returns the hint for a record that may have been written with another schema, or NULL. */
@@ -103,7 +105,9 @@ htable_codec_notice_unions(const HtableCodec *codec)
 {
 	const HtableRecordSchema *record = ((const HtableCodecState *) codec)->record;
 
-	for (size_t i = 0; record != NULL && i < record->format.nversions; i++)
+	if (record == NULL)
+		return;
+	for (size_t i = 0; i < record->format.nversions; i++)
 	{
 		const rc_avro_type *root = record->format.versions[i].root;
 		bool		seems_list = root->kind == RC_AVRO_UNION && record->union_branch == HTABLE_BRANCH_UNDECLARED;
@@ -166,7 +170,13 @@ add_timestamp(HtableJsonBuilder *json, int64 seconds, int32 nanos)
 	tm = pg_gmtime(&time);
 	text = psprintf("%04d-%02d-%02dT%02d:%02d:%02d.%09dZ", tm->tm_year + 1900, tm->tm_mon + 1, tm->tm_mday,
 					tm->tm_hour, tm->tm_min, tm->tm_sec, nanos);
-	len = strlen(text) - (nanos == 0 ? 10 : nanos % 1000000 == 0 ? 6 : nanos % 1000 == 0 ? 3 : 0);
+	len = strlen(text);
+	if (nanos == 0)
+		len -= strlen(".000000000");
+	else if (nanos % 1000000 == 0)
+		len -= strlen("000000");
+	else if (nanos % 1000 == 0)
+		len -= strlen("000");
 	text[len - 1] = 'Z';
 	return htable_json_string(json, htable_bytes_view(text, len), false);
 }
@@ -193,15 +203,20 @@ add_protobuf_token(HtableJsonBuilder *json, const rc_protobuf_token *token)
 		case RC_PROTOBUF_TIMESTAMP:
 			return add_timestamp(json, token->integer, token->nanos);
 		case RC_PROTOBUF_BOOLEAN:
-			return !token->is_key ? htable_json_boolean(json, token->integer != 0) :
-				htable_json_string(json, htable_text_bytes(token->integer != 0 ? "true" : "false"), true);
+			if (!token->is_key)
+				return htable_json_boolean(json, token->integer != 0);
+			return htable_json_string(json, htable_text_bytes(token->integer != 0 ? "true" : "false"), true);
 		case RC_PROTOBUF_INTEGER:
 		case RC_PROTOBUF_UNSIGNED:
 			if (!token->is_key && !is_huge)
 				return htable_json_integer(json, token->integer);
-			text = is_huge ? psprintf(UINT64_FORMAT, (uint64) token->integer) : psprintf(INT64_FORMAT, token->integer);
-			return token->is_key ? htable_json_string(json, htable_text_bytes(text), true) :
-				htable_json_number(json, text);
+			if (is_huge)
+				text = psprintf(UINT64_FORMAT, (uint64) token->integer);
+			else
+				text = psprintf(INT64_FORMAT, token->integer);
+			if (token->is_key)
+				return htable_json_string(json, htable_text_bytes(text), true);
+			return htable_json_number(json, text);
 		default:
 			return htable_json_bracket(json, brackets[token->kind]);
 	}
@@ -215,11 +230,11 @@ static bool
 check_message_type(HtableCodecState *state, const rc_protobuf_decoded *decoded, HtableBadValue *bad)
 {
 	rc_bytes	name = decoded->mistyped;
-	const char *field = name.len > 0 ? htable_show_bytes((const char *) name.data, name.len) : NULL;
 
-	if (field != NULL)
+	if (name.len > 0)
 		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
-								"Protobuf field \"%s\" has another wire type; check the option \"message\"", field);
+								"Protobuf field \"%s\" has another wire type; check the option \"message\"",
+								htable_show_bytes((const char *) name.data, name.len));
 	if (state->has_warned || (!decoded->is_all_unknown && !decoded->seems_prefixed))
 		return true;
 	state->has_warned = true;
@@ -248,9 +263,16 @@ decode_protobuf(HtableCodec *codec, const char *data, Size len, Datum *value, Ht
 		return report_bad_record("Protobuf message", &err, "", "Check the options \"framing\" and \"schema_id\".", bad);
 	if ((is_framed && rc_protobuf_skip_indexes(record->protobuf, &message, &err) != RC_OK) ||
 		rc_protobuf_decode(&htable_codec_host, record->protobuf, message, &decoded, &err) != RC_OK)
-		return report_bad_record(is_framed ? psprintf("Protobuf message with schema ID %u", id) : "Protobuf message",
-								 &err, !is_framed && len > 0 && data[0] == '\0' ? CONFLUENT_REMARK : "",
-								 OTHER_MESSAGE_HINT, bad);
+	{
+		const char *what = "Protobuf message";
+		const char *remark = "";
+
+		if (is_framed)
+			what = psprintf("Protobuf message with schema ID %u", id);
+		else if (len > 0 && data[0] == '\0')
+			remark = CONFLUENT_REMARK;
+		return report_bad_record(what, &err, remark, OTHER_MESSAGE_HINT, bad);
+	}
 	good = check_message_type(state, &decoded, bad);
 	for (size_t i = 0; i < decoded.count && good; i++)
 		good = add_protobuf_token(&json, &decoded.tokens[i]);

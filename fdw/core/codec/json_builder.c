@@ -27,10 +27,12 @@ make_room(HtableJsonBuilder *json, Size len)
 static void
 append_separator(HtableJsonBuilder *json, JsonbIteratorToken token)
 {
+	bool		follows_opening = json->previous == WJB_BEGIN_ARRAY || json->previous == WJB_BEGIN_OBJECT;
+	bool		is_closing = token == WJB_END_ARRAY || token == WJB_END_OBJECT;
+
 	if (json->previous == WJB_DONE)
 		initStringInfo(&json->text);
-	else if (json->previous != WJB_BEGIN_ARRAY && json->previous != WJB_BEGIN_OBJECT && token != WJB_END_ARRAY &&
-			 token != WJB_END_OBJECT)
+	else if (!follows_opening && !is_closing)
 		appendStringInfoCharMacro(&json->text, json->previous == WJB_KEY ? ':' : ',');
 	json->previous = token;
 }
@@ -38,8 +40,12 @@ append_separator(HtableJsonBuilder *json, JsonbIteratorToken token)
 static inline bool
 push_scalar(HtableJsonBuilder *json, JsonbValue value, bool is_key)
 {
-	JsonbIteratorToken token = is_key ? WJB_KEY : json->previous == WJB_KEY ? WJB_VALUE : WJB_ELEM;
+	JsonbIteratorToken token = WJB_ELEM;
 
+	if (is_key)
+		token = WJB_KEY;
+	else if (json->previous == WJB_KEY)
+		token = WJB_VALUE;
 	if (json->previous == WJB_DONE)
 		json->scalar = value;
 	else
@@ -61,6 +67,22 @@ add_bare_scalar(HtableJsonBuilder *json, JsonbValue value, const char *text)
 	return true;
 }
 
+static inline char
+bracket_character(JsonbIteratorToken bracket)
+{
+	switch (bracket)
+	{
+		case WJB_BEGIN_ARRAY:
+			return '[';
+		case WJB_END_ARRAY:
+			return ']';
+		case WJB_BEGIN_OBJECT:
+			return '{';
+		default:
+			return '}';
+	}
+}
+
 bool
 htable_json_bracket(HtableJsonBuilder *json, JsonbIteratorToken bracket)
 {
@@ -69,8 +91,7 @@ htable_json_bracket(HtableJsonBuilder *json, JsonbIteratorToken bracket)
 	else
 	{
 		append_separator(json, bracket);
-		appendStringInfoChar(&json->text, bracket == WJB_BEGIN_ARRAY ? '[' : bracket == WJB_END_ARRAY ? ']' :
-							 bracket == WJB_BEGIN_OBJECT ? '{' : '}');
+		appendStringInfoChar(&json->text, bracket_character(bracket));
 	}
 	/* An object or array takes as much memory as several values. */
 	json->values_left--;
@@ -95,8 +116,17 @@ append_quoted_string(HtableJsonBuilder *json, rc_bytes text)
 		appendBinaryStringInfo(&json->text, (const char *) run.data, run.len);
 		if (i < text.len)
 		{
-			appendStringInfo(&json->text, text.data[i] < ' ' ? "\\u%04x" : "\\%c", text.data[i]);
-			if ((json->bytes_left -= text.data[i] < ' ' ? strlen("u0000") : 1) < 0)
+			if (text.data[i] < ' ')
+			{
+				appendStringInfo(&json->text, "\\u%04x", text.data[i]);
+				json->bytes_left -= strlen("u0000");
+			}
+			else
+			{
+				appendStringInfo(&json->text, "\\%c", text.data[i]);
+				json->bytes_left--;
+			}
+			if (json->bytes_left < 0)
 				return make_room(json, 0);
 		}
 		from = i + 1;
@@ -146,12 +176,13 @@ bool
 htable_json_integer(HtableJsonBuilder *json, int64 number)
 {
 	char		text[MAXINT8LEN + 1] = "0";
+	Numeric		numeric = NULL;
 
-	if (!json->is_jsonb)
+	if (json->is_jsonb)
+		numeric = int64_to_numeric(number);
+	else
 		pg_lltoa(number, text);
-	return add_bare_scalar(json,
-						   (JsonbValue) {jbvNumeric, .val.numeric = json->is_jsonb ? int64_to_numeric(number) : NULL},
-						   text);
+	return add_bare_scalar(json, (JsonbValue) {jbvNumeric, .val.numeric = numeric}, text);
 }
 
 bool
@@ -174,9 +205,11 @@ htable_json_float(HtableJsonBuilder *json, double number, bool is_single)
 		float_to_shortest_decimal_buf((float) number, text);
 	else
 		double_to_shortest_decimal_buf(number, text);
-	return isfinite(number) ? htable_json_number(json, text) :
-		htable_json_string(json, htable_text_bytes(isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity"),
-						   false);
+	if (isfinite(number))
+		return htable_json_number(json, text);
+	if (isnan(number))
+		return htable_json_string(json, htable_text_bytes("NaN"), false);
+	return htable_json_string(json, htable_text_bytes(number > 0 ? "Infinity" : "-Infinity"), false);
 }
 
 bool

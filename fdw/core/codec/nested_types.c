@@ -64,10 +64,13 @@ htable_contains_type(Oid typid, bool (*test) (Oid typid))
 static bool
 input_runs_user_code(Oid typid)
 {
-	const TypeCacheEntry *range = type_is_range(typid) ? lookup_type_cache(typid, TYPECACHE_RANGE_INFO) : NULL;
+	const TypeCacheEntry *range;
 
-	return range == NULL ? get_typtype(typid) == TYPTYPE_DOMAIN :
-		range->rng_cmp_proc_finfo.fn_oid >= FirstNormalObjectId || range->rngelemtype->type_id >= FirstNormalObjectId;
+	if (!type_is_range(typid))
+		return get_typtype(typid) == TYPTYPE_DOMAIN;
+	range = lookup_type_cache(typid, TYPECACHE_RANGE_INFO);
+	return range->rng_cmp_proc_finfo.fn_oid >= FirstNormalObjectId ||
+		range->rngelemtype->type_id >= FirstNormalObjectId;
 }
 
 static Datum
@@ -118,7 +121,12 @@ static char *
 exchange_delimiter(char *string, char delimiter)
 {
 	for (char *c = string; *c != '\0'; c++)
-		*c = *c == ',' ? delimiter : *c == delimiter ? ',' : *c;
+	{
+		if (*c == ',')
+			*c = delimiter;
+		else if (*c == delimiter)
+			*c = ',';
+	}
 	return string;
 }
 
@@ -187,10 +195,17 @@ input_range(char *string, Oid typid)
 						errmsg("malformed range literal: \"%s\"", string)));
 	split_record(psprintf("(%.*s)", len - 2, string + 1), 2, values, nulls);
 	for (int i = 0; i < 2; i++)
+	{
+		bool		is_lower = i == 0;
+		bool		has_square_bracket = is_lower ? string[0] == '[' : string[len - 1] == ']';
+
 		bounds[i] = (RangeBound) {
-			input_member(values[i], nulls[i], type->rngelemtype->type_id, -1), nulls[i],
-			!nulls[i] && (i == 0 ? string[0] == '[' : string[len - 1] == ']'), i == 0
+			.val = input_member(values[i], nulls[i], type->rngelemtype->type_id, -1),
+			.infinite = nulls[i],
+			.inclusive = !nulls[i] && has_square_bracket,
+			.lower = is_lower
 		};
+	}
 	return PointerGetDatum(compat_make_range(type, &bounds[0], &bounds[1]));
 }
 
@@ -207,7 +222,10 @@ input_multirange(const char *string, Oid typid)
 	for (const char *c = string; *c != '\0'; c++)
 	{
 		if (start == NULL)
-			start = *c == '[' || *c == '(' ? c : NULL;
+		{
+			if (*c == '[' || *c == '(')
+				start = c;
+		}
 		else if (*c == '\\' && c[1] != '\0')
 			c++;
 		else if (*c == '"')
@@ -238,8 +256,11 @@ htable_input_without_domains(char *string, Oid typid, int32 typmod)
 	}
 	if (type_is_multirange(typid))
 		return input_multirange(string, typid);
-	return type_is_array(typid) ? input_array(string, typid, typmod) :
-		type_is_range(typid) ? input_range(string, typid) : input_composite(string, typid);
+	if (type_is_array(typid))
+		return input_array(string, typid, typmod);
+	if (type_is_range(typid))
+		return input_range(string, typid);
+	return input_composite(string, typid);
 }
 
 bool
