@@ -199,7 +199,7 @@ typedef enum HtableLayout
 	HTABLE_LAYOUT_PACKED
 } HtableLayout;
 
-/* HBase's names of compression codecs, each between spaces. */
+/* HBase's names of compression codecs, each between spaces.  htable_check_codec must list the same. */
 #define HTABLE_HBASE_CODECS	" NONE GZ SNAPPY LZ4 LZO ZSTD BZIP2 BROTLI LZMA "
 
 /* Whether queries rely on each row having the row marker (statistics/audit.c). */

@@ -56,17 +56,22 @@ htable_check_charset(const char *value, const char **must)
 	*must = "a character set, such as \"utf8\", \"win1252\" or \"utf16le\"";
 	if (charset == -1)
 		return psprintf("\"%s\" is unknown.", value);
-	return charset == PG_SQL_ASCII || strcmp(pg_encoding_to_char(Max(charset, 0)), "MULE_INTERNAL") == 0 ?
-		"It has no conversion to UTF-8." : NULL;
+	if (charset == PG_SQL_ASCII || strcmp(pg_encoding_to_char(Max(charset, 0)), "MULE_INTERNAL") == 0)
+		return "It has no conversion to UTF-8.";
+	return NULL;
 }
 
 const char *
 htable_check_character(const char *value, const char **must)
 {
 	*must = "a single ASCII character";
+	if (strcmp(value, "\\t") == 0)
+		return "A tab is written as E'\\t'.";
 	if (strlen(value) != 1 || IS_HIGHBIT_SET(value[0]))
-		return strcmp(value, "\\t") == 0 ? "A tab is written as E'\\t'." : "The value is not a single ASCII character.";
-	return value[0] == '\n' || value[0] == '\r' ? "The value is a line end." : NULL;
+		return "The value is not a single ASCII character.";
+	if (value[0] == '\n' || value[0] == '\r')
+		return "The value is a line end.";
+	return NULL;
 }
 
 const char *
@@ -86,7 +91,9 @@ const char *
 htable_check_decimal_separator(const char *value, const char **must)
 {
 	*must = "\".\" or \",\"";
-	return strcmp(value, ".") != 0 && strcmp(value, ",") != 0 ? "The value is neither." : NULL;
+	if (strcmp(value, ".") != 0 && strcmp(value, ",") != 0)
+		return "The value is neither.";
+	return NULL;
 }
 
 int
@@ -115,7 +122,9 @@ htable_compression_of_file_name(const char *path)
 	};
 	const char *dot = strrchr(path, '.');
 
-	for (int i = 0; dot != NULL && i < lengthof(known); i++)
+	if (dot == NULL)
+		return NULL;
+	for (int i = 0; i < lengthof(known); i++)
 	{
 		if (pg_strcasecmp(dot, known[i].suffix) == 0)
 			return &known[i];
@@ -131,7 +140,22 @@ file_format_extension(const char *path)
 
 	if (htable_compression_of_file_name(path) != NULL)
 		dot = strrchr(pnstrdup(path, dot - path), '.');
-	return dot != NULL && strchr(dot, '/') == NULL ? dot : "";
+	if (dot == NULL || strchr(dot, '/') != NULL)
+		return "";
+	return dot;
+}
+
+/* Returns the name of the well-known but unsupported format that has this extension, or NULL. */
+static const char *
+unsupported_format_of_extension(const char *extension)
+{
+	if (pg_strcasecmp(extension, ".parquet") == 0)
+		return "Parquet";
+	if (pg_strcasecmp(extension, ".orc") == 0)
+		return "ORC";
+	if (pg_strcasecmp(extension, ".seq") == 0)
+		return "SequenceFile";
+	return NULL;
 }
 
 static HtableFileFormat
@@ -141,8 +165,7 @@ file_format_of_extension(const char *extension)
 		{".jsonl", HTABLE_FORMAT_JSONL}, {".ndjson", HTABLE_FORMAT_JSONL}, {".json", HTABLE_FORMAT_JSON},
 		{".avro", HTABLE_FORMAT_AVRO}, {".csv", HTABLE_FORMAT_CSV}, {".tsv", HTABLE_FORMAT_CSV}
 	};
-	const char *unsupported = pg_strcasecmp(extension, ".parquet") == 0 ? "Parquet" :
-		pg_strcasecmp(extension, ".orc") == 0 ? "ORC" : pg_strcasecmp(extension, ".seq") == 0 ? "SequenceFile" : NULL;
+	const char *unsupported = unsupported_format_of_extension(extension);
 
 	for (int i = 0; i < lengthof(known); i++)
 	{
@@ -200,6 +223,8 @@ htable_file_options(List *given)
 	HtableFileOptions *options = palloc0(sizeof(HtableFileOptions));
 	const char *extension;
 	const char *conflict;
+	bool		has_default_quoting;
+	bool		has_hive_markers;
 
 	options->parallel_workers = -1;
 	options->null = "";
@@ -215,8 +240,9 @@ htable_file_options(List *given)
 		options->delimiter = pg_strcasecmp(extension, ".tsv") == 0 ? "\t" : ",";
 	options->quote_is_given = htable_option_given(given, "quote") != NULL;
 	options->null_is_given = htable_option_given(given, "null") != NULL;
-	options->may_be_hive = !options->quote_is_given && options->escape == NULL && options->delimiter[0] == '\x01' &&
-		options->header == HTABLE_HEADER_OFF && strcmp(options->null, "\\N") == 0;
+	has_default_quoting = !options->quote_is_given && options->escape == NULL;
+	has_hive_markers = options->delimiter[0] == '\x01' && strcmp(options->null, "\\N") == 0;
+	options->may_be_hive = has_default_quoting && has_hive_markers && options->header == HTABLE_HEADER_OFF;
 	if (options->escape == NULL)
 		options->escape = options->quote;
 	options->charset = charset_number_of_name(options->encoding);
@@ -235,6 +261,27 @@ htable_is_file_table(Oid relid)
 	return htable_option_given(GetForeignTable(relid)->options, "path") != NULL;
 }
 
+/* Returns the reason why a column of this table of files cannot have the option, or NULL if it can. */
+static const char *
+why_file_column_refuses_option(const HtableFileOptions *table, DefElem *def)
+{
+	static const char *const of_all_formats[] = {"column", "on_bad_value", "prefer", "inferred"};
+	const char *name = def->defname;
+
+	for (int i = 0; i < lengthof(of_all_formats); i++)
+	{
+		if (strcmp(name, of_all_formats[i]) == 0)
+			return NULL;
+	}
+	if (strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0)
+		return table->format == HTABLE_FORMAT_CSV ? NULL : "It needs \"format\" to be \"csv\".";
+	if (strcmp(name, "format") != 0)
+		return "It has no meaning in a table of files.";
+	if (pg_strncasecmp(defGetString(def), "epoch_", strlen("epoch_")) != 0)
+		return "Files have only formats such as \"epoch_seconds\".";
+	return NULL;
+}
+
 HtableColumnOptions *
 htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOptions *table)
 {
@@ -243,21 +290,15 @@ htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOpti
 
 	foreach_node(DefElem, def, given)
 	{
-		const char *name = def->defname;
-		bool		is_csv_option = strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0;
+		const char *reason = why_file_column_refuses_option(table, def);
 
-		if (is_csv_option ? table->format != HTABLE_FORMAT_CSV :
-			strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0 && strcmp(name, "prefer") != 0 &&
-			strcmp(name, "inferred") != 0 &&
-			(strcmp(name, "format") != 0 || pg_strncasecmp(defGetString(def), "epoch_", strlen("epoch_")) != 0))
+		if (reason != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
 					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the option \"%s\"",
 							NameStr(TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attname),
-							RelationGetRelationName(rel), name),
-					 is_csv_option ? errdetail("It needs \"format\" to be \"csv\".") :
-					 strcmp(name, "format") == 0 ? errdetail("Files have only formats such as \"epoch_seconds\".") :
-					 errdetail("It has no meaning in a table of files.")));
+							RelationGetRelationName(rel), def->defname),
+					 errdetail_internal("%s", reason)));
 	}
 	options->on_bad_value = table->on_bad_value;
 	htable_option_resolve(AttributeRelationId, given, options);

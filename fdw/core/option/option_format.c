@@ -86,13 +86,19 @@ parse_date_pattern(const char *rest, HtableValueFormat *format)
 		}
 		else if (quoted || !isalpha((unsigned char) *rest))
 		{
-			rest += rest[0] == '\\' && (quoted ? rest[1] != '\0' : rest[1] == '"');
+			/* A backslash escapes any character within quotes, and only a quote outside them. */
+			bool		can_escape_next = rest[1] == '"' || (quoted && rest[1] != '\0');
+
+			if (rest[0] == '\\' && can_escape_next)
+				rest++;
 			format->text[format->width++] = *rest++;
 		}
 		else if ((reason = parse_date_keyword(&rest, format)) != NULL)
 			return reason;
 	}
-	return quoted ? "A double quote is not closed." : check_date_fields_have_no_gap(format);
+	if (quoted)
+		return "A double quote is not closed.";
+	return check_date_fields_have_no_gap(format);
 }
 
 const char *

@@ -128,8 +128,10 @@ read_definition(const JsonbValue *object)
 			"columns");
 	require(index->unbuilt == NULL || !index->is_unique, "unbuilt");
 	require(index->leading == NIL || !index->is_unique, "leading");
-	require(htable_index_is_computed(index) ? index->is_unique && has_consistent_elements(index) :
-			index->elements == NIL && index->expressions == NIL && index->inputs == NIL, "elements");
+	if (htable_index_is_computed(index))
+		require(index->is_unique && has_consistent_elements(index), "elements");
+	else
+		require(index->elements == NIL && index->expressions == NIL && index->inputs == NIL, "elements");
 	require(index->modifiers == NIL ||
 			list_length(index->modifiers) == list_length(index->columns) + list_length(index->expressions),
 			"modifiers");
@@ -171,9 +173,9 @@ write_definition(StringInfo out, const HtableIndexDefinition *index)
 	for (int i = 0; i < lengthof(members); i++)
 	{
 		const void *field = (const char *) index + members[i].offset;
-		ListCell   *lc;
+		bool		is_set = members[i].type == jbvBool ? *(const bool *) field : *(void *const *) field != NULL;
 
-		if (members[i].type == jbvBool ? !*(const bool *) field : *(void *const *) field == NULL)
+		if (!is_set)
 			continue;
 		appendStringInfo(out, "%s\"%s\": ", i == 0 ? "{" : ", ", members[i].name);
 		if (members[i].type == jbvBool)
@@ -182,10 +184,10 @@ write_definition(StringInfo out, const HtableIndexDefinition *index)
 			escape_json(out, *(char *const *) field);
 		else
 		{
-			foreach(lc, *(List *const *) field)
+			foreach_ptr(const char, string, *(List *const *) field)
 			{
-				appendStringInfoString(out, foreach_current_index(lc) == 0 ? "[" : ", ");
-				escape_json(out, lfirst(lc));
+				appendStringInfoString(out, foreach_current_index(string) == 0 ? "[" : ", ");
+				escape_json(out, string);
 			}
 			appendStringInfoChar(out, ']');
 		}
@@ -198,14 +200,15 @@ htable_index_definitions_write(const List *definitions)
 {
 	StringInfo	out = makeStringInfo();
 
-	for (int i = 0; i < list_length(definitions); i++)
+	if (definitions == NIL)
+		return NULL;
+	foreach_ptr(const HtableIndexDefinition, definition, definitions)
 	{
-		const HtableIndexDefinition *index = list_nth(definitions, i);
-
-		appendStringInfoString(out, i == 0 ? "" : ", ");
-		write_definition(out, index);
+		if (foreach_current_index(definition) > 0)
+			appendStringInfoString(out, ", ");
+		write_definition(out, definition);
 	}
-	return definitions != NIL ? psprintf("{\"format\": 3, \"indexes\": [%s]}", out->data) : NULL;
+	return psprintf("{\"format\": 3, \"indexes\": [%s]}", out->data);
 }
 
 List *

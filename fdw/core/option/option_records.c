@@ -56,8 +56,11 @@ htable_record_options_conflict(const HtableColumnOptions *options, List *given)
 	if (!is_avro && options->union_branch != HTABLE_BRANCH_UNDECLARED)
 		return "\"union_branch\" needs \"encoding\" to be \"avro\"; for files, it is an option of the table";
 	if (!htable_encoding_is_record(options->encoding))
-		return (name = htable_option_first_given(given, of_records)) == NULL ? NULL :
-			psprintf("\"%s\" needs \"encoding\" to be \"avro\" or \"protobuf\"", name);
+	{
+		if ((name = htable_option_first_given(given, of_records)) != NULL)
+			return psprintf("\"%s\" needs \"encoding\" to be \"avro\" or \"protobuf\"", name);
+		return NULL;
+	}
 	if ((name = htable_option_first_given(given, of_scalars)) != NULL)
 		return psprintf("\"%s\" has no meaning for a record", name);
 	if (is_avro == (options->message != NULL))
@@ -66,9 +69,11 @@ htable_record_options_conflict(const HtableColumnOptions *options, List *given)
 		return "\"framing\" needs \"encoding\" to be \"avro\", unless it is \"confluent\"";
 	if (options->schema_id != NULL && options->framing != RC_AVRO_CONFLUENT)
 		return "\"schema_id\" needs \"framing\" to be \"confluent\"";
-	if (options->framing == RC_AVRO_CONTAINER)
-		return options->schema == NULL ? NULL : "\"schema\" has no meaning for a container, which has its own";
-	return options->schema == NULL ? "the encodings \"avro\" and \"protobuf\" need \"schema\"" : NULL;
+	if (options->framing == RC_AVRO_CONTAINER && options->schema != NULL)
+		return "\"schema\" has no meaning for a container, which has its own";
+	if (options->framing != RC_AVRO_CONTAINER && options->schema == NULL)
+		return "the encodings \"avro\" and \"protobuf\" need \"schema\"";
+	return NULL;
 }
 
 /* pg_attribute has no TOAST table, so a column's options must fit into a page after compression. */
@@ -93,8 +98,9 @@ htable_check_schema_fits_column(Datum options)
 static rc_bytes
 option_as_utf8(const char *value)
 {
-	return value == NULL ? (rc_bytes) {NULL, 0} :
-		htable_text_bytes(pg_server_to_any(value, (int) strlen(value), PG_UTF8));
+	if (value == NULL)
+		return (rc_bytes) {NULL, 0};
+	return htable_text_bytes(pg_server_to_any(value, (int) strlen(value), PG_UTF8));
 }
 
 static rc_status
@@ -125,29 +131,47 @@ parse_avro_versions(const rc_host *host, const char *text, rc_avro_cell_format *
 	return rc_avro_cell_format_prepare(format, err);
 }
 
+static int
+sqlstate_of_schema_failure(rc_status status)
+{
+	if (status == RC_NO_MEMORY)
+		return ERRCODE_OUT_OF_MEMORY;
+	if (status == RC_TOO_LARGE)
+		return ERRCODE_PROGRAM_LIMIT_EXCEEDED;
+	return ERRCODE_INVALID_PARAMETER_VALUE;
+}
+
 HtableRecordSchema *
 htable_record_schema(const HtableColumnOptions *options, const char *column_name)
 {
 	HtableRecordSchema *record = palloc0(sizeof(HtableRecordSchema));
-	uint32_t   *ids = options->schema_id != NULL ? palloc_array(uint32_t, strlen(options->schema_id)) : NULL;
+	uint32_t   *ids = NULL;
+	int			nids = 0;
 	rc_status	status = RC_OK;
 	rc_error	err;
 
 	record->host = htable_memory_host(CurrentMemoryContext);
 	record->column_name = pstrdup(column_name);
 	record->union_branch = options->union_branch;
-	record->format = (rc_avro_cell_format) {options->framing, ids, ids ? parse_schema_ids(options->schema_id, ids) : 0};
+	if (options->schema_id != NULL)
+	{
+		ids = palloc_array(uint32_t, strlen(options->schema_id));
+		nids = parse_schema_ids(options->schema_id, ids);
+	}
+	record->format = (rc_avro_cell_format) {options->framing, ids, nids};
 	if (options->encoding == HTABLE_ENCODING_PROTOBUF)
 		status = parse_descriptors(&record->host, options, &record->protobuf, &err);
 	else if (options->framing != RC_AVRO_CONTAINER)
 		status = parse_avro_versions(&record->host, options->schema, &record->format, &err);
 	if (status != RC_OK)
+	{
+		bool		is_array = options->schema[strspn(options->schema, HTABLE_LIST_SPACE)] == '[';
+
 		ereport(ERROR,
-				(errcode(status == RC_NO_MEMORY ? ERRCODE_OUT_OF_MEMORY :
-						 status == RC_TOO_LARGE ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_INVALID_PARAMETER_VALUE),
+				(errcode(sqlstate_of_schema_failure(status)),
 				 errmsg("invalid value for option \"schema\": %s", err.message),
 				 column_name[0] != '\0' ? errdetail("It is the schema of column \"%s\".", column_name) : 0,
-				 options->schema[strspn(options->schema, HTABLE_LIST_SPACE)] == '[' ?
-				 errhint(HTABLE_SCHEMA_ARRAY_HINT) : 0));
+				 is_array ? errhint(HTABLE_SCHEMA_ARRAY_HINT) : 0));
+	}
 	return record;
 }

@@ -49,9 +49,12 @@ check_kerberos_login(const ForeignServer *server, List *mapping, const HtableSer
 static char *
 list_without_white_space(const char *list)
 {
-	char	   *out = list != NULL ? palloc0(strlen(list) + 1) : NULL;
+	char	   *out;
 
-	for (Size n = 0; list != NULL && *list != '\0'; list++)
+	if (list == NULL)
+		return NULL;
+	out = palloc0(strlen(list) + 1);
+	for (Size n = 0; *list != '\0'; list++)
 	{
 		if (strchr(HTABLE_LIST_SPACE, *list) == NULL)
 			out[n++] = *list;
@@ -245,9 +248,12 @@ htable_table_options(Oid relid)
 	if (options->table_name == NULL)
 		options->table_name = validated_table_option("table_name", get_rel_name(relid));
 	options->table_name = strip_default_namespace(options->table_name);
-	options->can = options->snapshot == NULL ? &htable_server_capabilities :
-		server_options.storage != NULL && htable_storage_kind(server_options.storage) != RC_STORAGE_LOCAL ?
-		&htable_remote_snapshot_capabilities : &htable_snapshot_capabilities;
+	if (options->snapshot == NULL)
+		options->can = &htable_server_capabilities;
+	else if (server_options.storage != NULL && htable_storage_kind(server_options.storage) != RC_STORAGE_LOCAL)
+		options->can = &htable_remote_snapshot_capabilities;
+	else
+		options->can = &htable_snapshot_capabilities;
 	options->async_capable = options->async_capable && options->can->has_servers;
 	if (!options->can->writes)
 	{
@@ -297,10 +303,28 @@ column_options_with_implied_key(Oid relid, AttrNumber attnum, const char *key)
 	return given;
 }
 
+/* Returns the name of an option, or of a special column, that only tables of files may use; NULL if there is none. */
+static const char *
+first_file_only_option(const HtableColumnOptions *options)
+{
+	if (options->force_null)
+		return "force_null";
+	if (options->force_not_null)
+		return "force_not_null";
+	if (options->prefer != HTABLE_PREFER_AUTO)
+		return "prefer";
+	if (options->inferred)
+		return "inferred";
+	if (options->column != NULL && htable_file_special(options->column) >= 0)
+		return options->column;
+	return NULL;
+}
+
 HtableColumnOptions *
 htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *table)
 {
 	HtableColumnOptions *options = palloc0(sizeof(HtableColumnOptions));
+	const char *file_only_option;
 
 	options->encoding = table->encoding;
 	options->map_encoding = table->map_encoding;
@@ -312,15 +336,12 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("column \"%s\" needs foreign table \"%s\" to have the option \"schema\"",
 						get_attname(relid, attnum, false), get_rel_name(relid))));
-	if (options->force_null || options->force_not_null || options->prefer != HTABLE_PREFER_AUTO || options->inferred ||
-		(options->column != NULL && htable_file_special(options->column) >= 0))
+	file_only_option = first_file_only_option(options);
+	if (file_only_option != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
 				 errmsg("column \"%s\" of foreign table \"%s\" has an option for files",
 						get_attname(relid, attnum, false), get_rel_name(relid)),
-				 errdetail("\"%s\" needs the table to have the option \"path\".",
-						   options->force_null ? "force_null" : options->force_not_null ? "force_not_null" :
-						   options->prefer != HTABLE_PREFER_AUTO ? "prefer" :
-						   options->inferred ? "inferred" : options->column)));
+				 errdetail("\"%s\" needs the table to have the option \"path\".", file_only_option)));
 	return options;
 }

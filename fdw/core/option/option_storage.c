@@ -47,7 +47,9 @@ htable_check_storage(const char *value, const char **must)
 		"\"swebhdfs://host:port/path\" or \"s3://bucket/prefix\"";
 	if (strncmp(value, "hdfs://", strlen("hdfs://")) == 0)
 		refuse_native_hdfs(value + strlen("hdfs://"));
-	return strlen(value) >= MAXPGPATH ? "The path is too long." : rc_storage_check_url(value, &kind, &tls);
+	if (strlen(value) >= MAXPGPATH)
+		return "The path is too long.";
+	return rc_storage_check_url(value, &kind, &tls);
 }
 
 const char *
@@ -67,8 +69,9 @@ htable_check_region(const char *value, const char **must)
 	*must = "the name of a region, such as \"eu-west-1\"";
 	if (len == 0 || len > MAX_S3_REGION_LENGTH)
 		return "The value is empty or too long.";
-	return strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") < len ?
-		"The value has other characters than letters, digits, \"-\" and \"_\"." : NULL;
+	if (strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") < len)
+		return "The value has other characters than letters, digits, \"-\" and \"_\".";
+	return NULL;
 }
 
 const char *
@@ -89,8 +92,9 @@ const char *
 htable_check_bulk_storage(const char *value, const char **must)
 {
 	*must = "the name of a foreign server with the option \"storage\"";
-	return value[0] == '\0' || strlen(value) >= NAMEDATALEN || strstr(value, "://") != NULL ?
-		"The value is no such name." : NULL;
+	if (value[0] == '\0' || strlen(value) >= NAMEDATALEN || strstr(value, "://") != NULL)
+		return "The value is no such name.";
+	return NULL;
 }
 
 const char *
@@ -109,10 +113,21 @@ htable_check_bulk_url(const char *value, const char **must)
 const char *
 htable_check_codec(const char *value, const char **must)
 {
+	/* The names of HTABLE_HBASE_CODECS, by which the attributes of column families are checked. */
+	static const char *const codecs[] = {"NONE", "GZ", "SNAPPY", "LZ4", "LZO", "ZSTD", "BZIP2", "BROTLI", "LZMA"};
+	const char *name = asc_toupper(value, strlen(value));
+	StringInfoData choices;
+
 	*must = "the name of one of HBase's compression codecs";
-	return strchr(value, ' ') == NULL &&
-		strstr(HTABLE_HBASE_CODECS, psprintf(" %s ", asc_toupper(value, strlen(value)))) != NULL ? NULL :
-		psprintf("They are%s.", pnstrdup(HTABLE_HBASE_CODECS, strlen(HTABLE_HBASE_CODECS) - 1));
+	for (int i = 0; i < lengthof(codecs); i++)
+	{
+		if (strcmp(name, codecs[i]) == 0)
+			return NULL;
+	}
+	initStringInfo(&choices);
+	for (int i = 0; i < lengthof(codecs); i++)
+		appendStringInfo(&choices, " %s", codecs[i]);
+	return psprintf("They are%s.", choices.data);
 }
 
 /* ---- conflicts between options ---- */
@@ -150,7 +165,9 @@ htable_storage_uses_tls(const HtableServerOptions *server)
 	bool		tls;
 
 	rc_storage_check_url(server->storage, &kind, &tls);
-	return kind == RC_STORAGE_S3 ? server->endpoint == NULL || endpoint_uses_https(server->endpoint) : tls;
+	if (kind == RC_STORAGE_S3)
+		return server->endpoint == NULL || endpoint_uses_https(server->endpoint);
+	return tls;
 }
 
 const char *
