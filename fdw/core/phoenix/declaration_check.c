@@ -39,8 +39,8 @@ find_declaration_mismatch(HtableConnection *connection, HtablePhoenixCacheEntry 
 	const char *difference;
 	MemoryContext caller;
 
-	foreach_ptr(uint64, uint, entry->fitting)
-		if (*uint == hash)
+	foreach_ptr(uint64, fitting_hash, entry->fitting)
+		if (*fitting_hash == hash)
 			return NULL;
 	difference = htable_phoenix_describe_mismatch(htable_catalogue_attach(connection, entry->in_namespace, 0, NULL),
 												  entry->definition, mapping, writes);
@@ -125,6 +125,7 @@ warn_of_unchecked_write(const HtablePhoenixCacheEntry *entry, const HtableMappin
 	static bool warned_of_catalog = false;
 	static bool warned_of_ttl = false;
 	const HtablePhoenixDefinition *definition = entry->definition;
+	bool		lacks_hbase_ttl = definition != NULL && definition->hbase_ttl < 0;
 
 	if (entry->failure.status == RC_ACCESS_DENIED && !warned_of_catalog)
 	{
@@ -135,7 +136,7 @@ warn_of_unchecked_write(const HtablePhoenixCacheEntry *entry, const HtableMappin
 				 errhint("Grant the HBase user read permission on \"%s\".",
 						 htable_catalogue_name(entry->in_namespace))));
 	}
-	if (definition != NULL && mapping->row_ttl > 0 && definition->hbase_ttl < 0 && !warned_of_ttl &&
+	if (lacks_hbase_ttl && mapping->row_ttl > 0 && !warned_of_ttl &&
 		htable_phoenix_ttl(definition->table) == HTABLE_PHOENIX_TTL_IN_HBASE)
 	{
 		warned_of_ttl = true;
@@ -151,11 +152,13 @@ const HtablePhoenixDefinition *
 htable_phoenix_check_declaration(HtableConnection *connection, const HtableMapping *mapping, bool writes)
 {
 	const HtablePhoenixCacheEntry *entry;
+	int64		time_to = PG_INT64_MAX;
 
 	if (!htable_may_be_phoenix_table(mapping))
 		return NULL;
-	entry = require_matching_declaration(connection, mapping, writes,
-										 !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
+	if (!writes && mapping->as_of_option >= 0)
+		time_to = mapping->as_of_option;
+	entry = require_matching_declaration(connection, mapping, writes, time_to);
 	if (writes && entry->failure.status == RC_TABLE_DISABLED)
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
 	if (writes)

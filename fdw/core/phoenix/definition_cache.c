@@ -127,8 +127,10 @@ ask_master_if_table_is_plain(HtableConnection *connection, HtablePhoenixCacheEnt
 
 	entry->is_plain = desc != NULL && !has_coprocessor(desc, PHOENIX_PACKAGE);
 	entry->needs_catalog |= has_answered && !entry->is_plain;
-	get_outages(connection)->master_silent_until =
-		has_answered ? 0 : htable_session_now(connection) + MASTER_BACKOFF_MS;
+	if (has_answered)
+		get_outages(connection)->master_silent_until = 0;
+	else
+		get_outages(connection)->master_silent_until = htable_session_now(connection) + MASTER_BACKOFF_MS;
 	return desc;
 }
 
@@ -156,7 +158,10 @@ read_hbase_table_descriptor(HtableConnection *connection, HtablePhoenixCacheEntr
 		entry->ask_master_at = htable_session_now(connection) + MASTER_BACKOFF_MS;
 		return;
 	}
-	definition->hbase_ttl = desc->nfamilies == 0 || desc->families[0].ttl == RC_TTL_FOREVER ? 0 : desc->families[0].ttl;
+	if (desc->nfamilies == 0 || desc->families[0].ttl == RC_TTL_FOREVER)
+		definition->hbase_ttl = 0;
+	else
+		definition->hbase_ttl = desc->families[0].ttl;
 	definition->has_old_indexer = has_coprocessor(desc, OLD_INDEXER_COPROCESSOR);
 	rc_table_desc_free(fetched);
 }
@@ -204,8 +209,11 @@ add_family_to_definition(HtablePhoenixDefinition *definition, const char *name)
 	if (at < definition->nfamilies && rc_bytes_equal(definition->families[at], family))
 		return;
 	families = palloc(sizeof(rc_bytes) * ++definition->nfamilies);
-	for (int i = 0; i < definition->nfamilies; i++)
-		families[i] = i == at ? family : definition->families[i - (i > at)];
+	for (int i = 0; i < at; i++)
+		families[i] = definition->families[i];
+	families[at] = family;
+	for (int i = at + 1; i < definition->nfamilies; i++)
+		families[i] = definition->families[i - 1];
 	definition->families = families;
 }
 
@@ -229,7 +237,6 @@ read_definition_from_catalog(HtableConnection *connection, HtablePhoenixCacheEnt
 	};
 	HtablePhoenixDefinition *definition;
 	HtablePhoenixTable *table = NULL;
-	ListCell   *lc;
 
 	if (entry->definition != NULL)
 		table = htable_catalogue_find(reading.catalogue, entry->definition->table->key);
@@ -246,8 +253,8 @@ read_definition_from_catalog(HtableConnection *connection, HtablePhoenixCacheEnt
 	read_hbase_table_descriptor(connection, entry, desc, definition);
 	reading.digest = hash_combine64(definition->hbase_ttl, definition->has_old_indexer);
 	add_table_or_view_to_definition(&reading, table);
-	foreach(lc, definition->views)
-		add_table_or_view_to_definition(&reading, lfirst(lc));
+	foreach_ptr(const HtablePhoenixTable, view, definition->views)
+		add_table_or_view_to_definition(&reading, view);
 	return entry->failure.status == RC_OK ? reading : (CatalogReadResult) {0};
 }
 
@@ -290,12 +297,13 @@ look_up_definition(HtableConnection *connection, HtablePhoenixCacheEntry *entry)
 	bool		may_be_plain = entry->is_plain || (entry->definition == NULL && !entry->needs_catalog);
 	CatalogReadResult reading = {0};
 	rc_table_desc *desc = NULL;
-	int			patience;
+	int			patience = 0;
 
 	entry->is_plain = false;
 	if (may_be_plain && !master_was_silent(connection))
 		desc = ask_master_if_table_is_plain(connection, entry, MASTER_FIRST_TIMEOUT_MS);
-	patience = may_be_plain && master_was_silent(connection) ? CATALOG_FIRST_TIMEOUT_MS : 0;
+	if (may_be_plain && master_was_silent(connection))
+		patience = CATALOG_FIRST_TIMEOUT_MS;
 	if (!entry->is_plain)
 		reading = read_confirmed_definition(connection, entry, desc, patience);
 	if (desc == NULL && entry->definition == NULL &&
@@ -353,6 +361,7 @@ refresh_cached_definition(HtableConnection *connection, HtablePhoenixCacheEntry 
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	CatalogReadResult reading = look_up_definition(connection, entry);
 	rc_status	status = entry->failure.status;
+	int			ttl_ms;
 
 	MemoryContextSwitchTo(caller);
 	if (catalog_is_unreachable(entry))
@@ -364,9 +373,13 @@ refresh_cached_definition(HtableConnection *connection, HtablePhoenixCacheEntry 
 		MemoryContextDelete(context);
 	else
 		store_definition_in_cache(connection, entry, &reading, context);
-	entry->valid_until = htable_session_now(connection) +
-		(status == RC_TABLE_MISSING ? MISSING_CATALOG_CACHE_TTL_MS :
-		 entry->is_plain && !entry->with_views ? PLAIN_TABLE_CACHE_TTL_MS : DEFINITION_CACHE_TTL_MS);
+	if (status == RC_TABLE_MISSING)
+		ttl_ms = MISSING_CATALOG_CACHE_TTL_MS;
+	else if (entry->is_plain && !entry->with_views)
+		ttl_ms = PLAIN_TABLE_CACHE_TTL_MS;
+	else
+		ttl_ms = DEFINITION_CACHE_TTL_MS;
+	entry->valid_until = htable_session_now(connection) + ttl_ms;
 	return true;
 }
 

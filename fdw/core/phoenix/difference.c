@@ -52,11 +52,14 @@ has_same_type(const HtableColumn *declared_column, const HtablePhoenixColumn *ph
 	bool		is_array;
 	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
 
-	return info != NULL && has_phoenix_codec(declared_column) && info->type == declared_column->codec->phoenix_type &&
-		is_array == is_array_column(declared_column) &&
-		phoenix_column->descending == declared_column->codec->descending &&
-		(info->width > 0 || declared_column->codec->width == 0 ||
-		 declared_column->codec->width == Max(phoenix_column->size, 1));
+	if (info == NULL || !has_phoenix_codec(declared_column))
+		return false;
+	if (info->type != declared_column->codec->phoenix_type || is_array != is_array_column(declared_column) ||
+		phoenix_column->descending != declared_column->codec->descending)
+		return false;
+	/* A width that the declaration has, and that the type does not imply, must be the size of Phoenix's column. */
+	return info->width > 0 || declared_column->codec->width == 0 ||
+		declared_column->codec->width == Max(phoenix_column->size, 1);
 }
 
 /* Maps Phoenix types that have the same storage format to one representative type. */
@@ -87,10 +90,38 @@ has_same_storage_format(const DeclarationComparison *comparison, const HtableCol
 	bool		is_array;
 	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
 
-	return !comparison->as_imported && info != NULL &&
-		type_with_same_storage(info->type) == type_with_same_storage(declared_column->codec->phoenix_type) &&
-		is_array == is_array_column(declared_column) && !(is_array && column_is_stored_as_varchar(declared_column)) &&
-		phoenix_column->descending == declared_column->codec->descending;
+	if (comparison->as_imported || info == NULL)
+		return false;
+	if (type_with_same_storage(info->type) != type_with_same_storage(declared_column->codec->phoenix_type) ||
+		is_array != is_array_column(declared_column))
+		return false;
+	/* CHAR and VARCHAR are stored alike only outside arrays. */
+	if (is_array && column_is_stored_as_varchar(declared_column))
+		return false;
+	return phoenix_column->descending == declared_column->codec->descending;
+}
+
+/* Returns the type of Phoenix's column as CREATE TABLE has it, with its size and sort order. */
+static char *
+format_phoenix_type(const HtablePhoenixColumn *column)
+{
+	bool		is_array = false;
+	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
+	StringInfo	out = makeStringInfo();
+
+	if (info != NULL)
+		appendStringInfoString(out, info->name);
+	else
+		appendStringInfo(out, "number %d", column->type_id);
+	if (column->size > 0 && column->digits > 0)
+		appendStringInfo(out, "(%d,%d)", column->size, column->digits);
+	else if (column->size > 0)
+		appendStringInfo(out, "(%d)", column->size);
+	if (is_array)
+		appendStringInfoString(out, " ARRAY");
+	if (column->descending)
+		appendStringInfoString(out, " DESC");
+	return out->data;
 }
 
 /* Returns whether the declared type modifier admits values that the Phoenix column's size or scale does not. */
@@ -110,18 +141,14 @@ declared_typmod_is_wider(const HtableColumn *declared_column, const HtablePhoeni
 static const char *
 describe_type_mismatch(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
-	bool		is_array = false;
-	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
-	const char *size = phoenix_column->size <= 0 ? "" : phoenix_column->digits > 0 ?
-		psprintf("(%d,%d)", phoenix_column->size, phoenix_column->digits) : psprintf("(%d)", phoenix_column->size);
+	const char *noun = declared_column->kind == HTABLE_COLUMN_KEY ? "Key column" : "Column";
+	const char *order = declared_column->codec->descending ? " DESC" : "";
 
-	return psprintf("%s \"%s\" is declared as %s (%s%s), but Phoenix's column \"%s\" has the type %s%s%s%s.",
-					declared_column->kind == HTABLE_COLUMN_KEY ? "Key column" : "Column", declared_column->name,
+	return psprintf("%s \"%s\" is declared as %s (%s%s), but Phoenix's column \"%s\" has the type %s.",
+					noun, declared_column->name,
 					format_type_with_typemod(declared_column->typid, declared_column->typmod),
-					rc_phoenix_info_of(declared_column->codec->phoenix_type)->name,
-					declared_column->codec->descending ? " DESC" : "", phoenix_column->name,
-					info != NULL ? info->name : psprintf("number %d", phoenix_column->type_id), size,
-					is_array ? " ARRAY" : "", phoenix_column->descending ? " DESC" : "");
+					rc_phoenix_info_of(declared_column->codec->phoenix_type)->name, order,
+					phoenix_column->name, format_phoenix_type(phoenix_column));
 }
 
 /* A bytea in encoding phoenix seems to show a VARBINARY_ENCODED, but would neither remove nor add its escapes. */
@@ -156,10 +183,15 @@ find_phoenix_column_by_cell(const HtablePhoenixTable *table, const HtableColumn 
 		return NULL;
 	foreach_ptr(const HtablePhoenixColumn, phoenix_column, table->columns)
 	{
-		if (phoenix_column->family != NULL &&
-			(is_packed ? htable_phoenix_element(table, phoenix_column) == declared_column->element :
-			 rc_bytes_equal(phoenix_column->qualifier, declared_column->qualifier)) &&
-			rc_bytes_equal(htable_mapping_name(phoenix_column->family), declared_column->family))
+		bool		has_same_place;
+
+		if (phoenix_column->family == NULL)
+			continue;
+		if (is_packed)
+			has_same_place = htable_phoenix_element(table, phoenix_column) == declared_column->element;
+		else
+			has_same_place = rc_bytes_equal(phoenix_column->qualifier, declared_column->qualifier);
+		if (has_same_place && rc_bytes_equal(htable_mapping_name(phoenix_column->family), declared_column->family))
 			return phoenix_column;
 	}
 	return NULL;
@@ -184,11 +216,17 @@ describe_column_name_mismatch(const DeclarationComparison *comparison, const Hta
 {
 	const HtablePhoenixColumn *namesake;
 
-	if (!comparison->as_imported || pg_strcasecmp(declared_column->name, phoenix_column->name) == 0 ||
-		(phoenix_column->family != NULL &&
-		 (table->qualifier_bytes == 0 ||
-		  pg_strcasecmp(declared_column->name, psprintf("%s_%s", phoenix_column->family, phoenix_column->name)) == 0)))
+	if (!comparison->as_imported || pg_strcasecmp(declared_column->name, phoenix_column->name) == 0)
 		return NULL;
+	if (phoenix_column->family != NULL)
+	{
+		/* Qualifiers that are names do not depend on the order of the columns. */
+		if (table->qualifier_bytes == 0)
+			return NULL;
+		/* The import may have put the family before the name. */
+		if (pg_strcasecmp(declared_column->name, psprintf("%s_%s", phoenix_column->family, phoenix_column->name)) == 0)
+			return NULL;
+	}
 	namesake = find_phoenix_column_by_name(table, declared_column->name);
 	if (namesake == NULL || namesake->created > phoenix_column->created)
 		return NULL;
@@ -215,14 +253,20 @@ describe_key_parts_mismatch(const DeclarationComparison *comparison, const Htabl
 
 		phoenix_column = find_primary_key_column(table, i - first);
 		if (phoenix_column == NULL)
-			return column_shows_raw_bytes(declared_column) ? NULL :
-				psprintf("Key column \"%s\" is not in Phoenix's primary key.", declared_column->name);
+		{
+			if (column_shows_raw_bytes(declared_column))
+				return NULL;
+			return psprintf("Key column \"%s\" is not in Phoenix's primary key.", declared_column->name);
+		}
 		if (!has_same_type(declared_column, phoenix_column))
 		{
-			/* A last column that spans several of Phoenix's parts is evidently meant to show the stored bytes. */
 			if (column_shows_raw_bytes(declared_column))
-				return i == mapping->nkeys - 1 && find_primary_key_column(table, i - first + 1) != NULL ? NULL :
-					describe_escaping_mismatch(declared_column, phoenix_column);
+			{
+				/* A last column that spans several of Phoenix's parts is evidently meant to show the stored bytes. */
+				if (i == mapping->nkeys - 1 && find_primary_key_column(table, i - first + 1) != NULL)
+					return NULL;
+				return describe_escaping_mismatch(declared_column, phoenix_column);
+			}
 			if (!has_same_storage_format(comparison, declared_column, phoenix_column))
 				return describe_type_mismatch(declared_column, phoenix_column);
 			if (column_is_stored_as_varchar(declared_column))
@@ -232,8 +276,9 @@ describe_key_parts_mismatch(const DeclarationComparison *comparison, const Htabl
 			return difference;
 	}
 	phoenix_column = find_primary_key_column(table, mapping->nkeys - first);
-	return phoenix_column == NULL ? NULL :
-		psprintf("Phoenix's primary key has the further column \"%s\".", phoenix_column->name);
+	if (phoenix_column != NULL)
+		return psprintf("Phoenix's primary key has the further column \"%s\".", phoenix_column->name);
+	return NULL;
 }
 
 /* Returns whether the first declared key column may show the salt byte, alone or together with the following bytes. */
@@ -276,17 +321,21 @@ default_differs_from_phoenix(const DeclarationComparison *comparison, const Htab
 {
 	const rc_phoenix_info *info = rc_phoenix_info_of(declared_column->codec->phoenix_type);
 	Oid			type = getBaseType(declared_column->typid);
+	int32		typmod = -1;
 	rc_bytes	bytes;
 
 	if (!htable_phoenix_has_default(phoenix_column))
 		return comparison->as_imported && declared_column->missing.len > 0;
 	/* Skip user-defined types: converting to an array of a domain would run the domain's constraints. */
-	if (declared_column->element > 0 || type >= FirstNormalObjectId ||
-		htable_phoenix_default(phoenix_column, info, type, info->type == RC_PHOENIX_CHAR ?
-							   Max(phoenix_column->size, 1) + VARHDRSZ : -1, &bytes) == NULL)
+	if (declared_column->element > 0 || type >= FirstNormalObjectId)
 		return false;
-	return declared_column->missing.data != NULL ? !rc_bytes_equal(declared_column->missing, bytes) :
-		comparison->as_imported;
+	if (info->type == RC_PHOENIX_CHAR)
+		typmod = Max(phoenix_column->size, 1) + VARHDRSZ;
+	if (htable_phoenix_default(phoenix_column, info, type, typmod, &bytes) == NULL)
+		return false;
+	if (declared_column->missing.data == NULL)
+		return comparison->as_imported;
+	return !rc_bytes_equal(declared_column->missing, bytes);
 }
 
 static const char *
@@ -306,10 +355,13 @@ describe_column_mismatch(const DeclarationComparison *comparison, const HtablePh
 	else if (comparison->writes && comparison->as_imported && declared_typmod_is_wider(declared_column, phoenix_column))
 		return describe_type_mismatch(declared_column, phoenix_column);
 	else if (default_differs_from_phoenix(comparison, declared_column, phoenix_column))
+	{
+		const char *shown = phoenix_column->default_value != NULL ? phoenix_column->default_value : "NULL";
+
 		return psprintf("Phoenix's column \"%s\" has the default %s, "
 						"which differs from the option \"missing\" of column \"%s\".",
-						phoenix_column->name, phoenix_column->default_value != NULL ? phoenix_column->default_value :
-						"NULL", declared_column->name);
+						phoenix_column->name, shown, declared_column->name);
+	}
 	return describe_column_name_mismatch(comparison, table, declared_column, phoenix_column);
 }
 
@@ -341,17 +393,18 @@ static const char *
 describe_cell_column_mismatch(const DeclarationComparison *comparison, const HtableColumn *declared_column)
 {
 	const char *difference = NULL;
-	ListCell   *lc;
 
-	foreach(lc, comparison->tables)
+	foreach_ptr(const HtablePhoenixTable, table, comparison->tables)
 	{
-		const HtablePhoenixColumn *phoenix_column = find_phoenix_column_by_cell(lfirst(lc), declared_column);
+		const HtablePhoenixColumn *phoenix_column = find_phoenix_column_by_cell(table, declared_column);
 
 		if (phoenix_column != NULL &&
-			(difference = describe_column_mismatch(comparison, lfirst(lc), declared_column, phoenix_column)) == NULL)
+			(difference = describe_column_mismatch(comparison, table, declared_column, phoenix_column)) == NULL)
 			return NULL;
 	}
-	return difference != NULL ? difference : describe_dropped_column_mismatch(comparison, declared_column);
+	if (difference == NULL)
+		difference = describe_dropped_column_mismatch(comparison, declared_column);
+	return difference;
 }
 
 /* ---- the table ---- */
@@ -381,8 +434,11 @@ describe_ttl_mismatch(const DeclarationComparison *comparison, const HtablePhoen
 	if (table->mapped || declared == RC_TTL_FOREVER || (declared == 0 && !comparison->as_imported))
 		return NULL;
 	if (seconds == HTABLE_PHOENIX_TTL_OTHER)
-		return declared == 0 || (table != table->base && !comparison->as_imported) ? NULL :
-			"Phoenix's TTL is a condition, but the foreign table has the option \"row_ttl\".";
+	{
+		if (declared == 0 || (table != table->base && !comparison->as_imported))
+			return NULL;
+		return "Phoenix's TTL is a condition, but the foreign table has the option \"row_ttl\".";
+	}
 	if (seconds == HTABLE_PHOENIX_TTL_IN_HBASE)
 		seconds = comparison->definition->hbase_ttl;
 	if (seconds < 0 || seconds == declared)
@@ -400,10 +456,8 @@ static const char *
 mismatch_with_table_and_views(const DeclarationComparison *comparison,
 							  const char *(*compare) (const DeclarationComparison *, const HtablePhoenixTable *))
 {
-	ListCell   *lc;
-
-	foreach(lc, comparison->tables)
-		if (compare(comparison, lfirst(lc)) == NULL)
+	foreach_ptr(const HtablePhoenixTable, table, comparison->tables)
+		if (compare(comparison, table) == NULL)
 			return NULL;
 	return compare(comparison, linitial(comparison->tables));
 }
@@ -412,17 +466,21 @@ static bool
 declaration_looks_imported(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
+	bool		has_options_of_import = options->encoding == HTABLE_ENCODING_PHOENIX &&
+		options->shape == HTABLE_SHAPE_ROW && options->key == NULL;
 
-	if (options->encoding != HTABLE_ENCODING_PHOENIX || options->shape != HTABLE_SHAPE_ROW || options->key != NULL ||
-		mapping->nkeys == 0 || !htable_row_marker_is_phoenix_cell(mapping))
+	if (!has_options_of_import || mapping->nkeys == 0 || !htable_row_marker_is_phoenix_cell(mapping))
 		return false;
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
-		if (column != NULL && column->codec != NULL &&
-			(!has_phoenix_codec(column) ||
-			 (OidIsValid(column->collation) && column->collation != C_COLLATION_OID && !options->phoenix_imported)))
+		if (column == NULL || column->codec == NULL)
+			continue;
+		if (!has_phoenix_codec(column))
+			return false;
+		/* A collation other than "C" suggests a hand-written declaration, unless an option says otherwise. */
+		if (OidIsValid(column->collation) && column->collation != C_COLLATION_OID && !options->phoenix_imported)
 			return false;
 	}
 	return mapping->keys[0].column->not_null || mapping->keys[0].nullable;
@@ -439,16 +497,18 @@ htable_phoenix_describe_mismatch(HtableCatalogue *catalogue, const HtablePhoenix
 	if (definition->table->mapped && mapping->options->encoding != HTABLE_ENCODING_PHOENIX)
 		return NULL;
 	comparison.tables = list_make1((void *) definition->table);
-	foreach_ptr(HtablePhoenixTable, table, definition->views)
-		if (table->broken == NULL)
-			comparison.tables = lappend(comparison.tables, table);
+	foreach_ptr(HtablePhoenixTable, view, definition->views)
+		if (view->broken == NULL)
+			comparison.tables = lappend(comparison.tables, view);
 	difference = mismatch_with_table_and_views(&comparison, describe_row_key_mismatch);
 	for (int i = 0; i < mapping->natts && difference == NULL; i++)
 		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_CELL)
 			difference = describe_cell_column_mismatch(&comparison, mapping->columns[i]);
 	if (difference == NULL)
 		difference = mismatch_with_table_and_views(&comparison, describe_row_marker_mismatch);
-	return difference != NULL ? difference : mismatch_with_table_and_views(&comparison, describe_ttl_mismatch);
+	if (difference == NULL)
+		difference = mismatch_with_table_and_views(&comparison, describe_ttl_mismatch);
+	return difference;
 }
 
 static uint64
@@ -497,7 +557,9 @@ htable_matching_phoenix_column(const HtablePhoenixDefinition *definition, const 
 	if (column->kind == HTABLE_COLUMN_CELL)
 	{
 		phoenix_column = find_phoenix_column_by_cell(table, column);
-		return phoenix_column != NULL && has_same_type(column, phoenix_column) ? phoenix_column : NULL;
+		if (phoenix_column == NULL || !has_same_type(column, phoenix_column))
+			return NULL;
+		return phoenix_column;
 	}
 	if (column->kind != HTABLE_COLUMN_KEY || mapping->key_prefix.len > 0 ||
 		mapping->options->salt_buckets != table->salt_buckets)

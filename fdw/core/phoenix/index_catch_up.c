@@ -108,7 +108,9 @@ definition_is_still_current(const HtableIndexWrites *writes, rc_error *failure)
 static bool
 definition_maintains_index(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *wanted)
 {
-	foreach_ptr(const HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
+	if (definition == NULL)
+		return false;
+	foreach_ptr(const HtablePhoenixIndex, index, definition->indexes)
 	{
 		if (index->is_maintained && index->fingerprint == wanted->fingerprint)
 			return true;
@@ -119,11 +121,11 @@ definition_maintains_index(const HtablePhoenixDefinition *definition, const Htab
 static bool
 writes_may_have_missed_index(const List *used, const HtablePhoenixIndex *index)
 {
-	const ListCell *lc;
-
-	foreach(lc, index->is_maintained ? used : NIL)
+	if (!index->is_maintained)
+		return false;
+	foreach_ptr(const HtablePhoenixDefinition, definition, used)
 	{
-		if (!definition_maintains_index(lfirst(lc), index))
+		if (!definition_maintains_index(definition, index))
 			return true;
 	}
 	return false;
@@ -144,9 +146,9 @@ make_index_rebuild_scan(const char *table_name, const HtablePhoenixDefinition *d
 	size_t		n = 1;
 
 	columns[0] = htable_phoenix_marker_cell(definition->table);
-	foreach_ptr(HtablePhoenixIndexColumn, item, of_index)
+	foreach_ptr(HtablePhoenixIndexColumn, index_column, of_index)
 	{
-		const HtablePhoenixColumn *column = item->of_table;
+		const HtablePhoenixColumn *column = index_column->of_table;
 
 		if (column->family != NULL)
 			columns[n++] = (rc_column) {htable_mapping_name(column->family), column->qualifier};
@@ -165,13 +167,28 @@ static pg_noinline void
 drain_scanner(HtableConnection *connection, rc_scanner *scanner, rc_error *err)
 {
 	const rc_row *row;
+	bool		goes_on;
 
 	do
 	{
 		htable_session_set_deadline(connection);
 		err->status = rc_scanner_next(scanner, &row, err);
-	} while (err->status == RC_OK ? row != NULL :
-			 err->status == RC_INTERRUPTED && !QueryCancelPending && !ProcDiePending);
+		if (err->status == RC_OK)
+			goes_on = row != NULL;
+		else
+			goes_on = err->status == RC_INTERRUPTED && !QueryCancelPending && !ProcDiePending;
+	} while (goes_on);
+}
+
+/* Adds the hint to a report of a stale index.  `index` is NULL if it is unknown. */
+static int
+errhint_for_stale_index(const HtablePhoenixIndex *index)
+{
+	if (index == NULL)
+		return errhint("If CREATE INDEX has just run in Phoenix, drop that index and create it again.");
+	if (index->is_cdc)
+		return errhint("Make further changes to the table in Phoenix.");
+	return errhint("Drop index \"%s\" in Phoenix and create it again.", index->name);
 }
 
 static bool
@@ -206,9 +223,7 @@ warn_of_stale_index(const HtableIndexWrites *writes, const HtablePhoenixIndex *i
 			(errmsg("a new Phoenix index of HBase table \"%s\" may lack the changes just written",
 					htable_host_text(writes->table_name)),
 			 errdetail_internal("%s", reason),
-			 index == NULL ? errhint("If CREATE INDEX has just run in Phoenix, drop that index and create it again.") :
-			 index->is_cdc ? errhint("Make further changes to the table in Phoenix.") :
-			 errhint("Drop index \"%s\" in Phoenix and create it again.", index->name)));
+			 errhint_for_stale_index(index)));
 }
 
 static void
@@ -228,6 +243,21 @@ rebuild_index_for_written_rows(const HtableIndexWrites *writes, const HtablePhoe
 	}
 }
 
+/* Rebuilds the written rows' entries in each index that the writes may have missed, or warns if that is impossible. */
+static void
+catch_up_missed_indexes(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definition)
+{
+	foreach_ptr(const HtablePhoenixIndex, index, definition->indexes)
+	{
+		if (!writes_may_have_missed_index(writes->used, index))
+			continue;
+		if (index->write_obstacle != NULL)
+			warn_of_stale_index(writes, index, index->write_obstacle);
+		else
+			rebuild_index_for_written_rows(writes, definition, index);
+	}
+}
+
 void
 htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 {
@@ -244,15 +274,8 @@ htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 		else
 			definition = htable_phoenix_definition(writes->connection, writes->table_name, NULL);
 	}
-	foreach_ptr(const HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
-	{
-		if (!writes_may_have_missed_index(writes->used, index))
-			continue;
-		if (index->write_obstacle != NULL)
-			warn_of_stale_index(writes, index, index->write_obstacle);
-		else
-			rebuild_index_for_written_rows(writes, definition, index);
-	}
+	if (definition != NULL)
+		catch_up_missed_indexes(writes, definition);
 	MemoryContextSwitchTo(caller);
 	if (may_arrive_later)
 		return;

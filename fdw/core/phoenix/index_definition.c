@@ -99,8 +99,8 @@ why_index_columns_are_unsupported(const HtablePhoenixIndex *index, const HtableP
 {
 	int			missing_parts = 0;
 
-	foreach_ptr(HtablePhoenixColumn, item, parent->columns)
-		missing_parts += item->family == NULL;
+	foreach_ptr(HtablePhoenixColumn, parent_column, parent->columns)
+		missing_parts += parent_column->family == NULL;
 	foreach_ptr(const HtablePhoenixIndexColumn, column, index->key)
 	{
 		if (column->of_table == NULL)
@@ -155,7 +155,6 @@ htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const H
 {
 	HtablePhoenixIndex *index = palloc0(sizeof(HtablePhoenixIndex));
 	const char *obstacle = why_index_kind_is_unsupported(definition, parent, index_table);
-	ListCell   *lc;
 
 	index->name = htable_catalogue_full_name(index_table);
 	index->table = index_table;
@@ -163,11 +162,11 @@ htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const H
 	index->is_cdc = is_cdc_index(index_table);
 	index->is_maintained = !index_state_is_one_of(index_table, INDEX_STATES_IGNORED_BY_WRITERS);
 	index->fingerprint = hash_table(hash_table(0, parent), index_table);
-	foreach(lc, index_table->columns)
+	foreach_ptr(const HtablePhoenixColumn, own_column, index_table->columns)
 	{
 		HtablePhoenixIndexColumn *column = palloc(sizeof(HtablePhoenixIndexColumn));
 
-		column->own = lfirst(lc);
+		column->own = own_column;
 		column->of_table = find_indexed_table_column(parent, column->own->name);
 		if (column->own->family == NULL)
 			index->key = lappend(index->key, column);

@@ -32,6 +32,13 @@ refuse_index_write(const char *table_name, const HtablePhoenixIndex *index, cons
 			 errhint("Make this change in Phoenix, or run DROP INDEX there before it, and CREATE INDEX afterwards.")));
 }
 
+/* Returns the family of a column's cell; it is empty for a column of the row key. */
+static rc_bytes
+family_of_column(const HtablePhoenixColumn *column)
+{
+	return htable_mapping_name(column->family != NULL ? column->family : "");
+}
+
 /* Describes a table's `column` for the client library.  `own` is its counterpart in the index, or the column itself. */
 static rc_phoenix_column
 make_rc_phoenix_column(const HtablePhoenixColumn *column, const HtablePhoenixColumn *own)
@@ -41,10 +48,16 @@ make_rc_phoenix_column(const HtablePhoenixColumn *column, const HtablePhoenixCol
 
 	/* A covered column may have any type, since only its bytes are copied. */
 	return (rc_phoenix_column) {
-		info == NULL ? RC_PHOENIX_VARBINARY : info->type,
-		column->size, column->digits, !column->not_null, own->descending, column->family == NULL ? column->key_part : 0,
-		htable_mapping_name(column->family != NULL ? column->family : ""), column->qualifier,
-		htable_mapping_name(own->family != NULL ? own->family : ""), own->qualifier
+		.type = info == NULL ? RC_PHOENIX_VARBINARY : info->type,
+		.length = column->size,
+		.scale = column->digits,
+		.nullable = !column->not_null,
+		.descending = own->descending,
+		.key_part = column->family == NULL ? column->key_part : 0,
+		.family = family_of_column(column),
+		.qualifier = column->qualifier,
+		.index_family = family_of_column(own),
+		.index_qualifier = own->qualifier
 	};
 }
 
@@ -115,10 +128,9 @@ build_index_mutation_attributes(HtableIndexWrites *writes, const List *indexes)
 	rc_phoenix_layout *layouts = palloc(sizeof(rc_phoenix_layout) * list_length(indexes));
 	rc_phoenix_layout table = make_data_table_layout(writes->definition->table);
 	rc_host		host = htable_memory_host(writes->context);
-	const ListCell *lc;
 
-	foreach(lc, indexes)
-		layouts[foreach_current_index(lc)] = make_index_table_layout(lfirst(lc), &table, writes->table_name);
+	foreach_ptr(const HtablePhoenixIndex, index, indexes)
+		layouts[foreach_current_index(index)] = make_index_table_layout(index, &table, writes->table_name);
 	if (!rc_phoenix_index_attributes(&host, &table, layouts, list_length(indexes), &writes->attributes))
 		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
 }
@@ -133,7 +145,9 @@ list_indexes_to_maintain(HtableConnection *connection, const HtablePhoenixDefini
 {
 	List	   *maintained = NIL;
 
-	foreach_ptr(HtablePhoenixIndex, index, definition != NULL ? definition->indexes : NIL)
+	if (definition == NULL)
+		return NIL;
+	foreach_ptr(HtablePhoenixIndex, index, definition->indexes)
 	{
 		if (!index->is_maintained)
 			continue;
@@ -152,7 +166,6 @@ htable_index_writes_renew(HtableIndexWrites *writes)
 {
 	const HtablePhoenixDefinition *before = writes->definition;
 	List	   *maintained;
-	ListCell   *lc;
 
 	writes->definition = htable_phoenix_definition(writes->connection, writes->table_name, &writes->valid_until);
 	if (writes->definition == before)
@@ -160,13 +173,15 @@ htable_index_writes_renew(HtableIndexWrites *writes)
 	/* No context switch is needed: lappend allocates in the list's own memory context. */
 	if (writes->used != NIL)
 		writes->used = lappend(writes->used, (HtablePhoenixDefinition *) writes->definition);
-	foreach(lc, writes->mappings)
-		htable_phoenix_check_declaration(writes->connection, lfirst(lc), true);
+	foreach_ptr(const HtableMapping, mapping, writes->mappings)
+		htable_phoenix_check_declaration(writes->connection, mapping, true);
 	maintained = list_indexes_to_maintain(writes->connection, writes->definition, writes->table_name, writes->obstacle);
-	writes->index = maintained != NIL ? ((HtablePhoenixIndex *) linitial(maintained))->name : NULL;
+	writes->index = NULL;
 	writes->attributes = (rc_bytes) {NULL, 0};
-	if (maintained != NIL)
-		build_index_mutation_attributes(writes, maintained);
+	if (maintained == NIL)
+		return;
+	writes->index = ((HtablePhoenixIndex *) linitial(maintained))->name;
+	build_index_mutation_attributes(writes, maintained);
 }
 
 void
@@ -201,15 +216,16 @@ check_index_can_store_value(const HtablePhoenixIndex *index, const HtablePhoenix
 {
 	bool		is_array;
 	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
-	int			width = info->type == RC_PHOENIX_CHAR || info->type == RC_PHOENIX_BINARY ? column->size : info->width;
+	bool		has_declared_width = info->type == RC_PHOENIX_CHAR || info->type == RC_PHOENIX_BINARY;
+	bool		is_float = info->type >= RC_PHOENIX_FLOAT && info->type <= RC_PHOENIX_UNSIGNED_DOUBLE;
+	int			width = has_declared_width ? column->size : info->width;
 	double		number;
 
 	if (width > 0 && value.len != width)
 		ereport(ERROR,
 				(errcode(ERRCODE_STRING_DATA_LENGTH_MISMATCH),
 				 errmsg("Phoenix index \"%s\" needs %d bytes in column \"%s\"", index->name, width, column->name)));
-	if (info->type >= RC_PHOENIX_FLOAT && info->type <= RC_PHOENIX_UNSIGNED_DOUBLE && !column->not_null &&
-		rc_phoenix_get_real(info->type, value, &number) && !isfinite(number))
+	if (is_float && !column->not_null && rc_phoenix_get_real(info->type, value, &number) && !isfinite(number))
 		ereport(ERROR,
 				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
 				 errmsg("Phoenix index \"%s\" cannot hold NaN or infinity in column \"%s\"",
@@ -222,12 +238,11 @@ check_index_entry_of_row(const HtablePhoenixIndex *index, rc_bytes key, const rc
 	size_t		length = strlen(index->table->hbase_name) + key.len + 1;
 	bool		sets_some = false;
 	bool		keeps_some = false;
-	ListCell   *lc;
 
-	foreach(lc, index->key)
+	foreach_ptr(const HtablePhoenixIndexColumn, index_column, index->key)
 	{
-		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;
-		rc_bytes	family = htable_mapping_name(column->family != NULL ? column->family : "");
+		const HtablePhoenixColumn *column = index_column->of_table;
+		rc_bytes	family = family_of_column(column);
 		const rc_net_cell *cell = rc_net_find_cell(change, family, column->qualifier);
 		bool		keeps = column->family != NULL && cell == NULL &&
 			!rc_netrow_hides_stored_families(change, &(rc_net_families) {false, &family, 1});
@@ -235,7 +250,11 @@ check_index_entry_of_row(const HtablePhoenixIndex *index, rc_bytes key, const rc
 
 		if (cell != NULL && cell->value.len > 0)
 			check_index_can_store_value(index, column, cell->value);
-		length += (cell != NULL ? cell->value.len : kept != NULL ? kept->value.len : 0) + 1;
+		if (cell != NULL)
+			length += cell->value.len;
+		else if (kept != NULL)
+			length += kept->value.len;
+		length++;				/* The separator. */
 		sets_some |= cell != NULL;
 		keeps_some |= keeps;
 	}
@@ -253,7 +272,9 @@ htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, con
 {
 	bool		needs_row = false;
 
-	foreach_ptr(HtablePhoenixIndex, index, writes->index != NULL ? writes->definition->indexes : NIL)
+	if (writes->index == NULL)
+		return false;
+	foreach_ptr(HtablePhoenixIndex, index, writes->definition->indexes)
 	{
 		if (index->is_maintained)
 			needs_row |= check_index_entry_of_row(index, key, change, stored);

@@ -91,13 +91,12 @@ bool
 htable_phoenix_views_extend_key(HtableCatalogue *catalogue, const HtablePhoenixTable *table)
 {
 	const HtablePhoenixColumn *last = last_key_column(table);
-	ListCell   *lc;
 
 	/* Phoenix extends only a key whose end is known (MetaDataClient.throwIfLastPKOfParentIsVariableLength). */
 	if (table->mapped || !has_fixed_width(last))
 		return false;
-	foreach(lc, extending_views(catalogue, table->base))
-		if (key_continues_after(lfirst(lc), last))
+	foreach_ptr(const HtablePhoenixTable, view, extending_views(catalogue, table->base))
+		if (key_continues_after(view, last))
 			return true;
 	return false;
 }
@@ -121,10 +120,11 @@ htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColum
 rc_column
 htable_phoenix_marker_cell(const HtablePhoenixTable *table)
 {
-	return (rc_column) {
-		htable_mapping_name(table->marker_family),
-		table->qualifier_bytes > 0 ? (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4} : htable_text_bytes("_0")
-	};
+	rc_bytes	family = htable_mapping_name(table->marker_family);
+
+	if (table->qualifier_bytes > 0)
+		return (rc_column) {family, {(const uint8_t *) "\0\0\0\0", 4}};
+	return (rc_column) {family, htable_text_bytes("_0")};
 }
 
 int

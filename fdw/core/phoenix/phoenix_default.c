@@ -60,17 +60,23 @@ parse_number_literal(const char **at, const char *characters)
 	*at += len;
 	if (len == 0 || (negated && !consume_word(at, "* -1)")))
 		return NULL;
-	return negated && strspn(number, "0.") < len ? psprintf("-%s", number) : number;
+	if (negated && strspn(number, "0.") < len)
+		return psprintf("-%s", number);
+	return number;
 }
 
 /* Parses a DATE, TIME or TIMESTAMP literal.  Phoenix prints them in UTC, with milliseconds. */
 static char *
 parse_timestamp_literal(const char **at)
 {
-	char	   *text = consume_word(at, "TIMESTAMP") || consume_word(at, "TIME") || consume_word(at, "DATE") ?
-		parse_string_literal(at) : NULL;
+	char	   *text;
 
-	return text != NULL && strspn(text, DIGITS "-:. ") == strlen(text) ? psprintf("%s+00", text) : NULL;
+	if (!consume_word(at, "TIMESTAMP") && !consume_word(at, "TIME") && !consume_word(at, "DATE"))
+		return NULL;
+	text = parse_string_literal(at);
+	if (text == NULL || strspn(text, DIGITS "-:. ") != strlen(text))
+		return NULL;
+	return psprintf("%s+00", text);
 }
 
 static char *
@@ -90,11 +96,17 @@ parse_literal(const char **at, Oid type)
 		case FLOAT8OID:
 			return parse_number_literal(at, DIGITS "-.E");
 		case BOOLOID:
-			return consume_word(at, "true") ? pstrdup("true") : consume_word(at, "false") ? pstrdup("false") : NULL;
+			if (consume_word(at, "true"))
+				return pstrdup("true");
+			if (consume_word(at, "false"))
+				return pstrdup("false");
+			return NULL;
 		case TIMESTAMPTZOID:
 			return parse_timestamp_literal(at);
 		case BYTEAOID:
-			text = consume_word(at, "X") ? parse_string_literal(at) : NULL;
+			if (!consume_word(at, "X"))
+				return NULL;
+			text = parse_string_literal(at);
 			return text != NULL ? psprintf("\\x%s", text) : NULL;
 		default:
 			return parse_string_literal(at);
@@ -116,10 +128,16 @@ parse_array_literal(const char **at, Oid element_type)
 			return NULL;
 		appendStringInfoString(out, out->len == 0 ? "{\"" : ",\"");
 		for (const char *c = element; *c != '\0'; c++)
-			appendStringInfo(out, *c == '"' || *c == '\\' ? "\\%c" : "%c", *c);
+		{
+			if (*c == '"' || *c == '\\')
+				appendStringInfoChar(out, '\\');
+			appendStringInfoChar(out, *c);
+		}
 		appendStringInfoChar(out, '"');
 	} while (consume_word(at, ","));
-	return consume_word(at, "]") ? psprintf("%s}", out->data) : NULL;
+	if (!consume_word(at, "]"))
+		return NULL;
+	return psprintf("%s}", out->data);
 }
 
 /* ---- bytes ---- */
@@ -178,10 +196,16 @@ htable_phoenix_default(const HtablePhoenixColumn *column, const rc_phoenix_info 
 	HtableColumnOptions options = {.encoding = HTABLE_ENCODING_PHOENIX,.phoenix_type = pstrdup(info->name)};
 	Oid			element_type = get_element_type(typid);
 	const char *at = column->default_value + strspn(column->default_value, " ");
-	char	   *literal = OidIsValid(element_type) ? parse_array_literal(&at, element_type) : parse_literal(&at, typid);
+	char	   *literal;
 
+	if (OidIsValid(element_type))
+		literal = parse_array_literal(&at, element_type);
+	else
+		literal = parse_literal(&at, typid);
 	options.length = info->type == RC_PHOENIX_BINARY ? column->size : 0;
 	if (literal == NULL || at[strspn(at, " ")] != '\0')
 		return NULL;
-	return try_encode_default_literal(literal, &options, typid, typmod, bytes) ? literal : NULL;
+	if (!try_encode_default_literal(literal, &options, typid, typmod, bytes))
+		return NULL;
+	return literal;
 }
