@@ -48,10 +48,14 @@ static bool
 check_as_of_setting(char **newval, void **extra, GucSource source)
 {
 	int64		ms = AS_OF_UNSET;
-	const char *reason = *newval == NULL || **newval == '\0' ? NULL : htable_instant_parse(*newval, &ms);
+	const char *reason = NULL;
 
-	if (reason == NULL || guc_rejection_only_warns(source))
-		return htable_role_setting_check(&setting, reason == NULL ? ms : AS_OF_INVALID, extra, source);
+	if (*newval != NULL && **newval != '\0')
+		reason = htable_instant_parse(*newval, &ms);
+	if (reason == NULL)
+		return htable_role_setting_check(&setting, ms, extra, source);
+	if (guc_rejection_only_warns(source))
+		return htable_role_setting_check(&setting, AS_OF_INVALID, extra, source);
 	GUC_check_errdetail("%s", reason);
 	GUC_check_errhint(AS_OF_FORMAT_HINT);
 	return false;
@@ -66,11 +70,13 @@ assign_as_of_setting(const char *newval, void *extra)
 static void
 raise_invalid_as_of_setting(void)
 {
-	const char *text = setting.current->value == AS_OF_INVALID ? setting_text :
-		GetConfigOptionResetString(setting.name);
+	const char *text = setting_text;
+	const char *reason;
 	int64		ms;
-	const char *reason = htable_instant_parse(text, &ms);
 
+	if (setting.current->value != AS_OF_INVALID)
+		text = GetConfigOptionResetString(setting.name);
+	reason = htable_instant_parse(text, &ms);
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			 errmsg("invalid value for parameter \"%s\": \"%s\"", setting.name, text),
@@ -103,8 +109,11 @@ has_policy_with_subselect(const EState *estate)
 		if (rte->rtekind != RTE_RELATION || check_enable_rls(rte->relid, InvalidOid, true) != RLS_ENABLED)
 			continue;
 		rel = relation_open(rte->relid, AccessShareLock);
-		foreach_ptr(RowSecurityPolicy, item, rel->rd_rsdesc != NULL ? rel->rd_rsdesc->policies : NIL)
-			found = found || item->hassublinks;
+		if (rel->rd_rsdesc != NULL)
+		{
+			foreach_ptr(RowSecurityPolicy, policy, rel->rd_rsdesc->policies)
+				found = found || policy->hassublinks;
+		}
 		relation_close(rel, AccessShareLock);
 	}
 	return found;
@@ -132,9 +141,11 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 	 */
 	bool		is_withheld = ms != setting.current->value && htable_trigger_depth() <= setting.current->trigger_depth;
 
-	if ((ms == setting.default_value && !is_withheld) || mapping->as_of_option >= 0 ||
-		(!is_withheld && htable_role_setting_applies_via_view(&setting, estate, compat_scan_user(node)) &&
-		 !scan_may_be_in_rls_policy(estate)))
+	/* The table's option overrides the setting, and the default applies to every role. */
+	if (mapping->as_of_option >= 0 || (ms == setting.default_value && !is_withheld))
+		return ms;
+	if (!is_withheld && htable_role_setting_applies_via_view(&setting, estate, compat_scan_user(node)) &&
+		!scan_may_be_in_rls_policy(estate))
 		return ms;
 	/* A function or a policy may need the present rows, but a view would show them in place of the past ones. */
 	if (!is_withheld && !scan_may_be_in_rls_policy(estate))
@@ -160,9 +171,11 @@ htable_asof_forbids_workers(const EState *estate)
 {
 	if (setting.current->source <= PGC_S_DATABASE)
 		return false;
-	return setting.default_value != AS_OF_UNSET ||
-		(setting.current->value != AS_OF_UNSET &&
-		 (OidIsValid(setting.current->role) || htable_trigger_depth() > 0 || has_policy_with_subselect(estate)));
+	if (setting.default_value != AS_OF_UNSET)
+		return true;
+	if (setting.current->value == AS_OF_UNSET)
+		return false;
+	return OidIsValid(setting.current->role) || htable_trigger_depth() > 0 || has_policy_with_subselect(estate);
 }
 
 /* ---- execution ---- */

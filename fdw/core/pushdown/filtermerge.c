@@ -50,13 +50,18 @@ byte_ranges_passing_test(const HtableTest *test)
 											  htable_ranges_compare(HTABLE_GT, test->value)));
 	if (test->kind == TEST_COMPARE)
 		return htable_ranges_compare(compares[test->op], test->value);
-	set = test->kind == TEST_ALL || test->kind == TEST_EXISTS ? htable_ranges_all() : htable_ranges_none();
+	if (test->kind == TEST_ALL || test->kind == TEST_EXISTS)
+		set = htable_ranges_all();
+	else
+		set = htable_ranges_none();
 	for (int i = 0; i < test->nmembers; i++)
 	{
 		HtableRangeSet *member = byte_ranges_passing_test(test->members[i]);
 
-		set = test->kind == TEST_ALL ? htable_ranges_intersect(set, member) :
-			htable_ranges_union(list_make2(set, member));
+		if (test->kind == TEST_ALL)
+			set = htable_ranges_intersect(set, member);
+		else
+			set = htable_ranges_union(list_make2(set, member));
 	}
 	return set;
 }
@@ -93,7 +98,9 @@ merge_column_tests_into_ranges(const HtableColumn *column, HtableTest *test)
 	if (!htable_filterplan_is_exact(test))
 		arms = lappend(arms, test_make(TEST_STAND_IN, column));
 	merged = test_join(TEST_ONE, arms);
-	return set->nranges > 0 && count_comparisons(merged) < count_comparisons(test) ? merged : test;
+	if (set->nranges > 0 && count_comparisons(merged) < count_comparisons(test))
+		return merged;
+	return test;
 }
 
 /*
@@ -123,25 +130,33 @@ htable_filterplan_merge(HtableTest *test)
 	{
 		HtableTest *first = linitial(left);
 		const HtableColumn *column = single_column_of_test(first);
-		List	   *same_column = list_make1(first);
-		ListCell   *lc;
 
 		left = list_delete_first(left);
-		foreach(lc, left)
+		if (column == NULL)
+			first = htable_filterplan_merge(first);
+		else
 		{
-			if (column == NULL || single_column_of_test(lfirst(lc)) != column)
-				continue;
-			same_column = lappend(same_column, lfirst(lc));
-			left = foreach_delete_current(left, lc);
+			List	   *same_column = list_make1(first);
+			ListCell   *lc;
+
+			foreach(lc, left)
+			{
+				if (single_column_of_test(lfirst(lc)) != column)
+					continue;
+				same_column = lappend(same_column, lfirst(lc));
+				left = foreach_delete_current(left, lc);
+			}
+			first = merge_column_tests_into_ranges(column, test_join(test->kind, same_column));
 		}
-		first = column == NULL ? htable_filterplan_merge(first) :
-			merge_column_tests_into_ranges(column, test_join(test->kind, same_column));
+
 		/*
 		 * Do not flatten the test "the value matches OR the cell is a MOB reference": kept as a pair, it becomes a
 		 * single HBase filter.
 		 */
-		members = htable_filterplan_is_exact(first) ? append_test_flattened(members, test->kind, first) :
-			lappend(members, first);
+		if (htable_filterplan_is_exact(first))
+			members = append_test_flattened(members, test->kind, first);
+		else
+			members = lappend(members, first);
 	}
 	return test_join(test->kind, members);
 }
@@ -150,14 +165,13 @@ HtableRangeSet *
 htable_filterplan_qualifier_ranges(const HtableTest *test)
 {
 	HtableRangeSet *set = htable_ranges_all();
-	ListCell   *lc;
 
-	foreach(lc, append_test_flattened(NIL, TEST_ALL, unconstify(HtableTest *, test)))
+	foreach_ptr(const HtableTest, conjunct, append_test_flattened(NIL, TEST_ALL, unconstify(HtableTest *, test)))
 	{
-		const HtableColumn *column = single_column_of_test(lfirst(lc));
+		const HtableColumn *column = single_column_of_test(conjunct);
 
 		if (column != NULL && column->kind == HTABLE_COLUMN_QUALIFIER)
-			set = htable_ranges_intersect(set, byte_ranges_passing_test(lfirst(lc)));
+			set = htable_ranges_intersect(set, byte_ranges_passing_test(conjunct));
 	}
 	return set;
 }

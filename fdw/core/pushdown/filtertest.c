@@ -53,8 +53,9 @@ cell_passes_test(const HtableTest *test, const rc_cell *cell)
 			return true;
 		exists = value.data != NULL;
 	}
-	return test->kind == TEST_COMPARE ? exists && bytes_pass_comparison(test, value) :
-		exists == (test->kind == TEST_EXISTS);
+	if (test->kind == TEST_COMPARE)
+		return exists && bytes_pass_comparison(test, value);
+	return exists == (test->kind == TEST_EXISTS);
 }
 
 bool
@@ -109,18 +110,22 @@ htable_filterplan_columns(const HtableTest *test, List *columns)
 {
 	for (int i = 0; i < test->nmembers; i++)
 		columns = htable_filterplan_columns(test->members[i], columns);
-	return test->column != NULL ? list_append_unique_ptr(columns, unconstify(HtableColumn *, test->column)) : columns;
+	if (test->column != NULL)
+		columns = list_append_unique_ptr(columns, unconstify(HtableColumn *, test->column));
+	return columns;
 }
 
 bool
 htable_filterplan_is_exact(const HtableTest *test)
 {
-	for (int i = 0; (test->kind == TEST_ALL || test->kind == TEST_ONE) && i < test->nmembers; i++)
+	if (test->kind != TEST_ALL && test->kind != TEST_ONE)
+		return test->kind != TEST_STAND_IN;
+	for (int i = 0; i < test->nmembers; i++)
 	{
 		if (!htable_filterplan_is_exact(test->members[i]))
 			return false;
 	}
-	return test->kind != TEST_STAND_IN;
+	return true;
 }
 
 bool

@@ -63,13 +63,10 @@ test_join(TestKind kind, List *tests)
 	TestKind	deciding = kind == TEST_ALL ? TEST_NOTHING : TEST_EVERYTHING;
 	TestKind	neutral = kind == TEST_ALL ? TEST_EVERYTHING : TEST_NOTHING;
 	HtableTest *whole = test_make(kind, NULL);
-	ListCell   *lc;
 
 	whole->members = palloc(sizeof(HtableTest *) * Max(list_length(tests), 1));
-	foreach(lc, tests)
+	foreach_ptr(HtableTest, test, tests)
 	{
-		HtableTest *test = lfirst(lc);
-
 		if (test->kind == deciding)
 			return test;
 		if (test->kind != neutral)

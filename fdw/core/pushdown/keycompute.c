@@ -65,16 +65,16 @@ evaluate_key_part(void *arg)
 HtableRangeSet *
 htable_computation_run(HtableComputation *computation, HtableRangeSet *const *sets)
 {
-	foreach_int(number, computation->sources)
+	foreach_int(source_index, computation->sources)
 	{
-		const HtableKeyPart *source = &computation->mapping->keys[number];
+		const HtableKeyPart *source = &computation->mapping->keys[source_index];
 		HtableCodec *codec = source->column->codec;
-		ParamExternData *param = &computation->econtext->ecxt_param_list_info->params[number];
-		HtableBytes rest = htable_bytes_join(sets[number]->ranges[0].lower, htable_pushdown_behind(source));
+		ParamExternData *param = &computation->econtext->ecxt_param_list_info->params[source_index];
+		HtableBytes rest = htable_bytes_join(sets[source_index]->ranges[0].lower, htable_pushdown_behind(source));
 		HtableBytes bytes;
 		HtableBadValue bad;
 
-		Assert(sets[number]->nranges == 1);
+		Assert(sets[source_index]->nranges == 1);
 		if (!htable_keypart_take(source, &rest, &bytes, &bad))
 			return htable_ranges_none();
 		*param = (ParamExternData) {

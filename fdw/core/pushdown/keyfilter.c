@@ -32,8 +32,9 @@ htable_regex_before_key_part(const HtableMapping *mapping, int number)
 	{
 		Oid			type = getBaseType(part->column->typid);
 		int			mask = part->column->codec->descending ? 0xFF : 0;
+		bool		has_fixed_width = part->end == HTABLE_PART_WIDTH || part->end == HTABLE_PART_PADDED;
 
-		if (part->end == HTABLE_PART_WIDTH || part->end == HTABLE_PART_PADDED)
+		if (has_fixed_width)
 			fixed += part->length;
 		else if (part->end == HTABLE_PART_TERMINATED)
 			appendStringInfo(out, ".{%zu}(?>.*?(?=%s))", fixed, htable_regex_of_bytes(part->terminator));
@@ -46,7 +47,10 @@ htable_regex_before_key_part(const HtableMapping *mapping, int number)
 							 RC_ORDERED_INT16 ^ mask, RC_ORDERED_INT8 ^ mask, RC_ORDERED_NULL ^ mask);
 		else
 			return NULL;
-		fixed = (part->end == HTABLE_PART_WIDTH || part->end == HTABLE_PART_PADDED ? fixed : 0) + part->terminator.len;
+		/* The pattern of a part of variable width has consumed the fixed bytes before it. */
+		if (!has_fixed_width)
+			fixed = 0;
+		fixed += part->terminator.len;
 	}
 	return psprintf("%s.{%zu}", out->data, fixed);
 }
@@ -55,8 +59,10 @@ htable_regex_before_key_part(const HtableMapping *mapping, int number)
 static char *
 regex_at_least(rc_bytes bound, size_t from)
 {
-	return from == bound.len ? "" : psprintf("(?:[^\\x00-\\x%02X]|\\x%02X%s)", bound.data[from], bound.data[from],
-											 regex_at_least(bound, from + 1));
+	if (from == bound.len)
+		return "";
+	return psprintf("(?:[^\\x00-\\x%02X]|\\x%02X%s)", bound.data[from], bound.data[from],
+					regex_at_least(bound, from + 1));
 }
 
 HtableTest *
@@ -72,10 +78,11 @@ htable_keyfilter_make(List *cond, const HtableMapping *mapping, const HtableValu
 		return test;
 	for (const HtableRange *range = set->ranges; range < set->ranges + set->nranges; range++)
 	{
-		rc_bytes	end = !range->has_upper ? (rc_bytes) {0} :
-			htable_bytes_join(range->upper, htable_bytes_view("", range->upper_inclusive ? 1 : 0));
+		rc_bytes	end = {0};
 		rc_bytes	same = {range->lower.data, 0};	/* begins both bounds: a literal, at which most keys fail */
 
+		if (range->has_upper)
+			end = htable_bytes_join(range->upper, htable_bytes_view("", range->upper_inclusive ? 1 : 0));
 		if (Max(range->lower.len, end.len) > MAX_BYTES_OF_BOUND)
 			return test;
 		while (same.len < Min(range->lower.len, end.len) && same.data[same.len] == end.data[same.len])

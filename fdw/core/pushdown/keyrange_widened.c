@@ -76,9 +76,14 @@ ranges_for_varchar_comparison(const HtableKeyPart *part, HtableCompare op, Htabl
 static HtableRangeSet *
 char_range_to_index_ranges(const HtableKeyPart *part, const HtableRange *range)
 {
-	return htable_ranges_intersect(ranges_for_varchar_comparison(part, HTABLE_GE, range->lower),
-								   range->has_upper ? ranges_for_varchar_comparison(part, HTABLE_LE, range->upper) :
-								   htable_ranges_all());
+	HtableRangeSet *from_lower = ranges_for_varchar_comparison(part, HTABLE_GE, range->lower);
+	HtableRangeSet *up_to_upper;
+
+	if (range->has_upper)
+		up_to_upper = ranges_for_varchar_comparison(part, HTABLE_LE, range->upper);
+	else
+		up_to_upper = htable_ranges_all();
+	return htable_ranges_intersect(from_lower, up_to_upper);
 }
 
 HtableRangeSet *
@@ -91,7 +96,11 @@ htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value,
 	if (narrow == RC_PHOENIX_BOOLEAN)
 		return boolean_set_to_index_ranges(part, set);
 	for (int i = 0; i < set->nranges; i++)
-		sets = lappend(sets, narrow == RC_PHOENIX_CHAR ? char_range_to_index_ranges(part, &set->ranges[i]) :
-					   number_range_to_index_ranges(part, &set->ranges[i]));
+	{
+		if (narrow == RC_PHOENIX_CHAR)
+			sets = lappend(sets, char_range_to_index_ranges(part, &set->ranges[i]));
+		else
+			sets = lappend(sets, number_range_to_index_ranges(part, &set->ranges[i]));
+	}
 	return htable_ranges_union(sets);
 }

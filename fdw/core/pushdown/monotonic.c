@@ -78,13 +78,6 @@ htable_type_is_discrete(Oid type)
 	return htable_type_is_integer(type) || type == DATEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID;
 }
 
-static Datum
-discrete_datum(Oid type, int64 value)
-{
-	return type == INT2OID ? Int16GetDatum((int16) value) :
-		type == INT4OID || type == DATEOID ? Int32GetDatum((int32) value) : Int64GetDatum(value);
-}
-
 /* Returns the approximate value of a number, or of an interval without days and months.  Others give 0. */
 static double
 approximate_number(Datum value, Oid type)
@@ -102,8 +95,9 @@ approximate_number(Datum value, Oid type)
 		case NUMERICOID:
 			return DatumGetFloat8(DirectFunctionCall1(numeric_float8_no_overflow, value));
 		case INTERVALOID:
-			return DatumGetIntervalP(value)->month == 0 && DatumGetIntervalP(value)->day == 0 ?
-				DatumGetIntervalP(value)->time : 0;
+			if (DatumGetIntervalP(value)->month != 0 || DatumGetIntervalP(value)->day != 0)
+				return 0;
+			return DatumGetIntervalP(value)->time;
 		default:
 			return 0;
 	}
@@ -131,7 +125,9 @@ htable_step_obstacle(HtableStepKind kind, Datum value, Oid type)
 static pg_tz *
 zone_of_name(const char *name)
 {
-	return strpbrk(name, "/0123456789") != NULL || pg_strcasecmp(name, "UTC") == 0 ? pg_tzset(name) : NULL;
+	if (strpbrk(name, "/0123456789") != NULL || pg_strcasecmp(name, "UTC") == 0)
+		return pg_tzset(name);
+	return NULL;
 }
 
 /* Fills in a step.  Returns false if it is not monotonic with these values.  Sets *has_null if one of them is NULL. */
@@ -179,7 +175,7 @@ compute_probe(void *arg)
 {
 	Search	   *search = arg;
 
-	search->result = (NullableDatum) {discrete_datum(search->inner->input_type, search->input), false};
+	search->result = (NullableDatum) {htable_datum_of_internal_number(search->inner->input_type, search->input), false};
 	for (int i = search->inner - search->outer; i >= 0 && !search->result.isnull; i--)
 	{
 		FunctionCallInfo call = search->outer[i].call;
@@ -278,13 +274,15 @@ search_beyond_transitions(Search *search)
 	for (int64 time = first; next_zone_transition(search->inner->zone, &time, last, &size);)
 	{
 		int64		edge = search->finds_upper ? time : time - 1;
+		bool		is_beyond = search->finds_upper ? edge > search->excluded : edge < search->excluded;
 
-		if ((search->finds_upper ? edge > search->excluded : edge < search->excluded) &&
-			probe(search, edge) && result_satisfies_bound(search))
-		{
-			search->has_excluded = false;
-			bisect(search, search->finds_upper ? edge : first, search->finds_upper ? last : edge);
-		}
+		if (!is_beyond || !probe(search, edge) || !result_satisfies_bound(search))
+			continue;
+		search->has_excluded = false;
+		if (search->finds_upper)
+			bisect(search, edge, last);
+		else
+			bisect(search, first, edge);
 	}
 }
 
@@ -297,8 +295,24 @@ offset_changes_near(const pg_tz *zone, double near)
 	int64		size;
 
 	for (int64 time = center - ZONE_WINDOW_USECS; next_zone_transition(zone, &time, center + ZONE_WINDOW_USECS, &size);)
-		total += llabs(time - center) <= size + ZONE_MARGIN_USECS ? size : 0;
+	{
+		if (llabs(time - center) <= size + ZONE_MARGIN_USECS)
+			total += size;
+	}
 	return total;
+}
+
+/* Can adding months merge the timestamp's day with others?  That is assumed if the day is unknown. */
+static bool
+may_be_at_end_of_month(Timestamp timestamp, bool has_zone)
+{
+	struct pg_tm local;
+	fsec_t		fraction;
+	int			offset;
+
+	if (timestamp2tm(timestamp, has_zone ? &offset : NULL, &local, &fraction, NULL, NULL) != 0)
+		return true;
+	return local.tm_mday >= FIRST_MERGED_DAY;
 }
 
 /* Returns the distance from the excluded input within which adding an interval may leave timestamps out of order. */
@@ -308,9 +322,6 @@ disorder_of_shift(const Search *search)
 	const Step *step = search->inner;
 	bool		has_zone = step->input_type == TIMESTAMPTZOID;
 	int64		distance = 0;
-	struct pg_tm local;
-	fsec_t		fraction;
-	int			offset;
 
 	/* PostgreSQL adds the months and then the days in local time, and converts the sum back after each. */
 	if (has_zone && (step->shift->month != 0 || step->shift->day != 0))
@@ -322,8 +333,7 @@ disorder_of_shift(const Search *search)
 			offset_changes_near(step->zone, after_days - sign * step->shift->day * USECS_PER_DAY);
 	}
 	if (step->shift->month != 0 &&
-		(distance > 0 || timestamp2tm(search->excluded + !search->finds_upper, has_zone ? &offset : NULL, &local,
-									  &fraction, NULL, NULL) != 0 || local.tm_mday >= FIRST_MERGED_DAY))
+		(distance > 0 || may_be_at_end_of_month(search->excluded + !search->finds_upper, has_zone)))
 		distance += MERGED_DAYS_USECS;
 	return distance;
 }
@@ -352,21 +362,29 @@ bound_input(const Step *outer, const Step *inner, HtableBound *bound)
 {
 	Search		search = {outer, inner, *bound,.finds_upper = htable_bound_is_upper(bound)};
 	Oid			type = inner->input_type;
-	int64		day = type == DATEOID ? 1 : type == TIMESTAMPOID || type == TIMESTAMPTZOID ? USECS_PER_DAY : 0;
-	int64		greatest = type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
+	int64		margin;
 	int64		limit;
 
 	fmgr_info(get_opfamily_proc(lookup_type_cache(outer->result_type, TYPECACHE_BTREE_OPFAMILY)->btree_opf,
 								outer->result_type, bound->type, BTORDER_PROC), &search.compare);
 	for (const Step *step = outer; step <= inner; step++)
 		search.finds_upper ^= step->kind == HTABLE_STEP_FALLING;
-	bisect(&search, day > 0 ? BISECTION_FIRST_DAY * day : -greatest - 1, day > 0 ? BISECTION_LAST_DAY * day : greatest);
+	if (type == DATEOID)
+		bisect(&search, BISECTION_FIRST_DAY, BISECTION_LAST_DAY);
+	else if (type == TIMESTAMPOID || type == TIMESTAMPTZOID)
+		bisect(&search, BISECTION_FIRST_DAY * USECS_PER_DAY, BISECTION_LAST_DAY * USECS_PER_DAY);
+	else
+		bisect(&search, -htable_integer_type_max(type) - 1, htable_integer_type_max(type));
 	if (search.has_excluded && type == TIMESTAMPTZOID && inner->shift == NULL && inner->zone != NULL)
 		search_beyond_transitions(&search);
-	if (!search.has_excluded ||
-		pg_add_s64_overflow(search.excluded, search.finds_upper ? disorder(&search) : -disorder(&search), &limit))
+	if (!search.has_excluded)
 		return false;
-	*bound = (HtableBound) {search.finds_upper ? HTABLE_LT : HTABLE_GT, discrete_datum(type, limit), type};
+	margin = disorder(&search);
+	if (pg_add_s64_overflow(search.excluded, search.finds_upper ? margin : -margin, &limit))
+		return false;
+	bound->op = search.finds_upper ? HTABLE_LT : HTABLE_GT;
+	bound->value = htable_datum_of_internal_number(type, limit);
+	bound->type = type;
 	return true;
 }
 
@@ -389,7 +407,9 @@ append_column_bound(List *bounds, const Step *steps, int n, HtableBound bound)
 	if (exists && n > 0)
 		bound.value = datumCopy(bound.value, get_typbyval(bound.type), get_typlen(bound.type));
 	MemoryContextDelete(probes);
-	return exists ? lappend(bounds, memcpy(palloc(sizeof(bound)), &bound, sizeof(bound))) : bounds;
+	if (exists)
+		bounds = lappend(bounds, memcpy(palloc(sizeof(bound)), &bound, sizeof(bound)));
+	return bounds;
 }
 
 /* Returns an interval of the column for a range, or for each range of a multirange. */
@@ -413,7 +433,9 @@ intervals_of_ranges(const Step *steps, int n, Datum value, Oid type)
 
 		CHECK_FOR_INTERRUPTS();
 		range_deserialize(entry, ranges[i], &ends[0], &ends[1], &is_empty);
-		for (const RangeBound *end = ends; !is_empty && end < ends + 2; end++)
+		if (is_empty)
+			continue;
+		for (const RangeBound *end = ends; end < ends + 2; end++)
 		{
 			HtableCompare op = end->inclusive ? HTABLE_GE : HTABLE_GT;
 			HtableBound bound = {end->lower ? op : htable_compare_flip(op), end->val, entry->rngelemtype->type_id};
@@ -421,8 +443,7 @@ intervals_of_ranges(const Step *steps, int n, Datum value, Oid type)
 			if (!end->infinite)
 				bounds = append_column_bound(bounds, steps, n, bound);
 		}
-		if (!is_empty)
-			intervals = lappend(intervals, bounds);
+		intervals = lappend(intervals, bounds);
 	}
 	return intervals;
 }
@@ -440,15 +461,18 @@ htable_monotonic_intervals(const List *cond, const HtableValues *values)
 	bool		has_null = *nulls;
 	bool		is_monotonic = true;
 	List	   *intervals = NIL;
-	int			count;
+	int			count = 1;
 
 	for (int i = 0; i < n; i++)
 		is_monotonic &= prepare_step(&steps[i], list_nth(lthird(cond), i), values, &has_null);
-	if (has_null || !is_monotonic)
-		return has_null ? NIL : list_make1(NIL);
+	if (has_null)
+		return NIL;
+	if (!is_monotonic)
+		return list_make1(NIL);
 	if (type_is_range(type) || type_is_multirange(type))
 		return intervals_of_ranges(steps, n, *elements, type);
-	count = type_is_array(type) ? htable_pushdown_elements(*elements, &type, &elements, &nulls) : 1;
+	if (type_is_array(type))
+		count = htable_pushdown_elements(*elements, &type, &elements, &nulls);
 	for (int i = 0; i < count; i++)
 	{
 		HtableBound bound = {op == HTABLE_EQ ? HTABLE_GE : op, elements[i], getBaseType(type)};
@@ -458,8 +482,12 @@ htable_monotonic_intervals(const List *cond, const HtableValues *values)
 		if (nulls[i])
 			continue;
 		bounds = append_column_bound(NIL, steps, n, bound);
-		bound.op = HTABLE_LE;
-		intervals = lappend(intervals, op == HTABLE_EQ ? append_column_bound(bounds, steps, n, bound) : bounds);
+		if (op == HTABLE_EQ)
+		{
+			bound.op = HTABLE_LE;
+			bounds = append_column_bound(bounds, steps, n, bound);
+		}
+		intervals = lappend(intervals, bounds);
 	}
 	return intervals;
 }
@@ -488,14 +516,15 @@ Bitmapset *
 htable_monotonic_places(const List *planned)
 {
 	Bitmapset  *places = NULL;
-	const ListCell *lc;
 
-	foreach_ptr(List, item, planned)
+	foreach_ptr(List, step, planned)
 	{
-		for_each_from(lc, item, HTABLE_STEP_ARGUMENTS)
+		for (int i = HTABLE_STEP_ARGUMENTS; i < list_length(step); i++)
 		{
-			if (lfirst_int(lc) >= 0)
-				places = bms_add_member(places, lfirst_int(lc));
+			int			place = list_nth_int(step, i);
+
+			if (place >= 0)
+				places = bms_add_member(places, place);
 		}
 	}
 	return places;
