@@ -89,7 +89,10 @@ htable_cluster_update(HtableCluster *cluster, const char *id)
 		return;
 	SpinLockAcquire(&known->mutex);
 	for (int i = 0; i < known->n && entry == NULL; i++)
-		entry = known->entries[i].address == cluster->address ? &known->entries[i] : NULL;
+	{
+		if (known->entries[i].address == cluster->address)
+			entry = &known->entries[i];
+	}
 	if (entry == NULL && cluster->id != 0 && known->n < MAX_ADDRESSES)
 		entry = add_entry(cluster, cluster->id);
 	if (entry != NULL && hash != 0)
@@ -122,7 +125,9 @@ htable_compare_cluster(const HtableCluster *cluster, Oid serverid)
 
 	if (cluster->address == other.address)
 		return HTABLE_SAME_ADDRESS;
-	return cluster->id != 0 && other.id != 0 && cluster->id != other.id ? HTABLE_OTHER_CLUSTER : HTABLE_MAYBE_SAME;
+	if (cluster->id != 0 && other.id != 0 && cluster->id != other.id)
+		return HTABLE_OTHER_CLUSTER;
+	return HTABLE_MAYBE_SAME;
 }
 
 HtableClusterMatch

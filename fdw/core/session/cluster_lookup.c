@@ -74,7 +74,9 @@ htable_try_identify_cluster(HtableConnection *connection, void (*poll) (void), r
 	HtableCluster *cluster = htable_host_cluster(htable_session_host(connection));
 
 	htable_cluster_update(cluster, "");
-	return cluster->id != 0 || htable_locate_table(connection, "hbase:meta", poll, err) ? cluster : NULL;
+	if (cluster->id == 0 && !htable_locate_table(connection, "hbase:meta", poll, err))
+		return NULL;
+	return cluster;
 }
 
 const HtableCluster *
@@ -105,7 +107,9 @@ htable_find_cluster_id(Oid serverid)
 		!htable_session_can_connect(serverid, GetUserId()))
 		return id;
 	htable_session_own(connection = htable_session_acquire_before_update(serverid, GetUserId()));
-	id = (cluster = htable_try_identify_cluster(connection, NULL, &ignored)) != NULL ? cluster->id : 0;
+	cluster = htable_try_identify_cluster(connection, NULL, &ignored);
+	if (cluster != NULL)
+		id = cluster->id;
 	htable_session_release_owned(connection);
 	return id;
 }

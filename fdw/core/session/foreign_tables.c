@@ -47,10 +47,13 @@ named_hbase_table(HeapTuple tuple, List *options)
 {
 	const char *given = value_of(options, "table_name");
 
-	given = given != NULL ? given : get_rel_name(((Form_pg_foreign_table) GETSTRUCT(tuple))->ftrelid);
-	if (given != NULL && strncmp(given, "default:", strlen("default:")) == 0)
+	if (given == NULL)
+		given = get_rel_name(((Form_pg_foreign_table) GETSTRUCT(tuple))->ftrelid);
+	if (given == NULL)
+		return "";
+	if (strncmp(given, "default:", strlen("default:")) == 0)
 		given += strlen("default:");
-	return given != NULL ? (const char *) htable_mapping_name(given).data : "";
+	return (const char *) htable_mapping_name(given).data;
 }
 
 List *
@@ -126,15 +129,18 @@ bool
 htable_time_travel_is_declared(Oid serverid, const char *table_name)
 {
 	ForeignServer *server = GetForeignServerExtended(serverid, FSV_MISSING_OK);
-	bool		declared = server != NULL && htable_option_given(server->options, "past_reads") != NULL;
+	bool		declared;
 
-	foreach_oid(oid, server != NULL ? htable_foreign_tables_naming(serverid, table_name) : NIL)
+	if (server == NULL)
+		return false;
+	declared = htable_option_given(server->options, "past_reads") != NULL;
+	foreach_oid(relid, htable_foreign_tables_naming(serverid, table_name))
 	{
-		HeapTuple	tuple = SearchSysCache1(FOREIGNTABLEREL, ObjectIdGetDatum(oid));
+		HeapTuple	tuple = SearchSysCache1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
 
 		if (tuple == NULL)
 			continue;
-		declared = declared || htable_foreign_table_shows(oid, ":as_of") ||
+		declared = declared || htable_foreign_table_shows(relid, ":as_of") ||
 			value_of(options_of_table(tuple), "as_of") != NULL ||
 			value_of(options_of_table(tuple), "past_reads") != NULL;
 		ReleaseSysCache(tuple);

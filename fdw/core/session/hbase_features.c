@@ -64,7 +64,12 @@ start_keys_of_ranges(const rc_range *ranges, size_t n)
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(n, 1), MCXT_ALLOC_HUGE);
 
 	for (size_t i = 0; i < Max(n, 1); i++)
-		keys[i] = i < n && ranges[i].start.len > 0 ? ranges[i].start : (rc_bytes) {(const uint8_t *) "", 1};
+	{
+		if (i < n && ranges[i].start.len > 0)
+			keys[i] = ranges[i].start;
+		else
+			keys[i] = (rc_bytes) {(const uint8_t *) "", 1};
+	}
 	return keys;
 }
 
@@ -84,9 +89,10 @@ htable_servers_filter_correctly(HtableConnection *connection, const char *table_
 void
 htable_releases_fit_read(HtableConnection *connection, const char *table_name, rc_read *read)
 {
-	if (!read->raw || read->max_versions == 1 ||
-		(read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)) ||
-		htable_servers_filter_correctly(connection, table_name, read))
+	bool		reads_raw_versions = read->raw && read->max_versions != 1;
+	bool		has_filter = read->filter.len != 0 || (read->filter_ranges && read->nranges != 1);
+
+	if (!reads_raw_versions || !has_filter || htable_servers_filter_correctly(connection, table_name, read))
 		return;
 	read->filter = (rc_bytes) {NULL, 0};
 	read->filter_ranges = false;
@@ -108,14 +114,16 @@ htable_answer_for_cluster(HtableConnection *connection, const char *question, in
 	ClusterAnswerEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FEATURES, question, sizeof(*entry));
 	HtableClusterAnswer *answer = &entry->answer;
 	uint64		cluster;
-	char	   *key;
+	char	   *key = NULL;
 
 	if (htable_session_now(connection) < answer->until)
 		return answer->is_yes;
 	cluster = htable_host_cluster_number(htable_session_host(connection));
-	key = cluster != 0 && htable_shared_attach(&shared) ? psprintf(UINT64_FORMAT " %s", cluster, question) : NULL;
-	if (key != NULL)
+	if (cluster != 0 && htable_shared_attach(&shared))
+	{
+		key = psprintf(UINT64_FORMAT " %s", cluster, question);
 		(void) htable_shared_look(&shared, key, 0, answer, &(uint64) {0});
+	}
 	if (htable_session_now(connection) < answer->until)
 		return answer->is_yes;
 	answer->is_yes = ask(connection, arg, answer);
@@ -194,16 +202,17 @@ void
 htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n)
 {
 	const rc_bytes *keys = start_keys_of_ranges(ranges, n);
+	const char *effect_on_writes;
 	bool		present;
 	rc_error	ignored;
 
-	notice_regions_on_old_servers(connection, table_name, RC_CAN_FILTER_CONDITIONS, keys, n,
-								  htable_session_options(connection)->weak_write_check ?
-								  "They test one cell for each write. By the option \"weak_write_check\", "
-								  "an UPDATE or DELETE that compares several cells or a NULL can overwrite "
-								  "concurrent changes." :
-								  "They test one cell for each write. An UPDATE or DELETE that compares several cells "
-								  "or a NULL is refused, unless the server option \"weak_write_check\" is on.");
+	if (htable_session_options(connection)->weak_write_check)
+		effect_on_writes = "They test one cell for each write. By the option \"weak_write_check\", "
+			"an UPDATE or DELETE that compares several cells or a NULL can overwrite concurrent changes.";
+	else
+		effect_on_writes = "They test one cell for each write. An UPDATE or DELETE that compares several cells "
+			"or a NULL is refused, unless the server option \"weak_write_check\" is on.";
+	notice_regions_on_old_servers(connection, table_name, RC_CAN_FILTER_CONDITIONS, keys, n, effect_on_writes);
 	notice_regions_on_old_servers(connection, table_name, RC_CAN_BATCH_CONDITIONS, keys, n,
 								  "Each row with a condition takes a call of its own, counters are read "
 								  "before they are written, and COMMIT cannot write the rows of a region atomically.");

@@ -207,7 +207,9 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 			 * Interrupt a wait for file storage only for a real interrupt: the scan would have to seek its row again,
 			 * and parallel queries set the latch all the time.
 			 */
-			return kind != RC_WAIT_STORAGE || InterruptPending ? RC_INTERRUPTED : RC_OK;
+			if (kind == RC_WAIT_STORAGE && !InterruptPending)
+				return RC_OK;
+			return RC_INTERRUPTED;
 		}
 	}
 	return RC_OK;
@@ -349,7 +351,9 @@ static void *
 host_lock_region_cache(void *ctx, bool exclusive, uint64_t *cluster)
 {
 	*cluster = ((HtableHost *) ctx)->cluster_number;
-	return *cluster != 0 ? htable_shared_regions_lock(exclusive) : NULL;
+	if (*cluster == 0)
+		return NULL;
+	return htable_shared_regions_lock(exclusive);
 }
 
 static void
@@ -431,12 +435,15 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.file_open = host_file_open;
 	host->hooks.file_read = host_file_read;
 	host->hooks.file_close = host_file_close;
-	host->shared_key = options->storage == NULL ? htable_shared_cluster_key(options) : NULL;
-	if (OidIsValid(serverid) && options->storage == NULL)
-		host->identity = htable_cluster_of_server(serverid);
+	if (options->storage == NULL)
+	{
+		host->shared_key = htable_shared_cluster_key(options);
+		if (OidIsValid(serverid))
+			host->identity = htable_cluster_of_server(serverid);
+		host->cluster_number = htable_shared_regions_attach(host->shared_key);
+	}
 	host->hooks.shared_look = host_look_up_cluster_location;
 	host->hooks.shared_publish = host_publish_cluster_location;
-	host->cluster_number = options->storage == NULL ? htable_shared_regions_attach(host->shared_key) : 0;
 	host->hooks.cache_lock = host_lock_region_cache;
 	host->hooks.cache_unlock = htable_shared_regions_unlock;
 	host->login_key = htable_shared_login_key(options);

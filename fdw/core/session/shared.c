@@ -182,7 +182,10 @@ htable_shared_publish(HtableShared *shared, const char *key, const void *answer,
 	if (state == NULL)
 		return;
 	LWLockAcquire(&state->lock, LW_EXCLUSIVE);
-	entry = answer != NULL ? find_or_make_entry(shared, key) : find_entry(shared, key);
+	if (answer != NULL)
+		entry = find_or_make_entry(shared, key);
+	else
+		entry = find_entry(shared, key);
 	if (entry != NULL && entry->claimer_pid == MyProcPid)
 		entry->claimer_pid = 0;
 	if (answer != NULL)

@@ -29,11 +29,9 @@ rc_storage_config *
 htable_storage_config(const HtableServerOptions *options)
 {
 	rc_storage_config *config = palloc(sizeof(rc_storage_config));
-	bool		remote = htable_storage_kind(options->storage) != RC_STORAGE_LOCAL;
 
 	*config = (rc_storage_config) {
-		/* HDFS and S3 have their names in UTF-8. */
-		.url = remote ? pg_server_to_any(options->storage, (int) strlen(options->storage), PG_UTF8) : options->storage,
+		.url = options->storage,
 		.endpoint = options->endpoint,
 		.region = options->region,
 		.bucket_in_host = options->bucket_in_host,
@@ -43,8 +41,13 @@ htable_storage_config(const HtableServerOptions *options)
 		.proxy = options->proxy,
 		.tls_ca = options->tls_ca,
 		.tls_cert = options->tls_cert,
-		.tls_key = options->tls_key,
-		.http = remote ? load_http_library() : NULL
+		.tls_key = options->tls_key
 	};
+	if (htable_storage_kind(options->storage) != RC_STORAGE_LOCAL)
+	{
+		/* HDFS and S3 have their names in UTF-8. */
+		config->url = pg_server_to_any(options->storage, (int) strlen(options->storage), PG_UTF8);
+		config->http = load_http_library();
+	}
 	return config;
 }

@@ -38,7 +38,9 @@ typedef struct FamilyCacheEntry
 static bool
 any_family_has_new_version_behavior(const HtableFamilies *known)
 {
-	for (int i = 0; known != NULL && i < known->n; i++)
+	if (known == NULL)
+		return false;
+	for (int i = 0; i < known->n; i++)
 	{
 		for (size_t j = 0; j < known->families[i].nattributes; j++)
 		{
@@ -201,7 +203,9 @@ renewed_answer(HtableConnection *connection, const char *table_name)
 HtableExpiry
 htable_family_expiry(HtableConnection *connection, const char *table_name, bool may_ask)
 {
-	return (may_ask ? renewed_answer(connection, table_name) : htable_kept_answer_load(connection, table_name)).expiry;
+	if (may_ask)
+		return renewed_answer(connection, table_name).expiry;
+	return htable_kept_answer_load(connection, table_name).expiry;
 }
 
 /* What the master has said, however long ago, overrules the option, except for the limit on versions. */
@@ -217,9 +221,10 @@ htable_time_range_trust(HtableConnection *connection, const char *table_name, co
 		return HTABLE_RANGE_UNKNOWN;
 	if (answer.has_min_versions || contains_any_family(&answer.kept, families, nfamilies))
 		return HTABLE_RANGE_FINDS_KEYS;
-	return vouched == HTABLE_RANGE_FINDS_CELLS ||
-		(is_current && !contains_any_family(&answer.limited, families, nfamilies)) ?
-		HTABLE_RANGE_FINDS_CELLS : HTABLE_RANGE_FINDS_KEYS;
+	if (vouched == HTABLE_RANGE_FINDS_CELLS ||
+		(is_current && !contains_any_family(&answer.limited, families, nfamilies)))
+		return HTABLE_RANGE_FINDS_CELLS;
+	return HTABLE_RANGE_FINDS_KEYS;
 }
 
 const HtableFamily *
@@ -244,7 +249,12 @@ htable_family_attribute(HtableConnection *connection, const char *hbase_name, co
 		return NULL;
 	if (desc == NULL)
 		htable_raise(connection, hbase_name, &err);
-	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !single_family); f++)
+	if (single_family && desc->nfamilies != 1)
+	{
+		rc_table_desc_free(desc);
+		return mark;
+	}
+	for (size_t f = 0; f < desc->nfamilies; f++)
 	{
 		for (size_t i = 0; i < desc->families[f].nattributes; i++)
 		{
