@@ -23,7 +23,11 @@
 static int
 fixed_prefix_width(HtableLengthPrefix form)
 {
-	return form == HTABLE_PREFIX_1 ? 1 : form == HTABLE_PREFIX_2 ? 2 : 4;
+	if (form == HTABLE_PREFIX_1)
+		return 1;
+	if (form == HTABLE_PREFIX_2)
+		return 2;
+	return 4;
 }
 
 static int
@@ -70,7 +74,9 @@ encode_length_prefix(HtableLengthPrefix form, uint64 len, uint8_t *out)
 			out[0] = (uint8_t) (VINT_LENGTH_BYTE_BASE - width);
 			return 1 + put_big_endian(len, width, out + 1);
 		default:
-			return width <= fixed_prefix_width(form) ? put_big_endian(len, fixed_prefix_width(form), out) : 0;
+			if (width > fixed_prefix_width(form))
+				return 0;
+			return put_big_endian(len, fixed_prefix_width(form), out);
 	}
 }
 
@@ -91,8 +97,9 @@ decode_length_prefix(HtableLengthPrefix form, const uint8_t *in)
 				number |= (uint64) (in[i] & ~VARINT_CONTINUATION_BIT) << (VARINT_BITS_PER_BYTE * i);
 			return form == HTABLE_PREFIX_ZIGZAG ? number >> 1 : number;
 		case HTABLE_PREFIX_VINT:
-			return in[0] < VINT_MIN_MULTIBYTE_VALUE ? in[0] :
-				htable_get_big_endian(in + 1, Min(VINT_LENGTH_BYTE_BASE - in[0], MAX_LENGTH_PREFIX_BYTES - 1));
+			if (in[0] < VINT_MIN_MULTIBYTE_VALUE)
+				return in[0];
+			return htable_get_big_endian(in + 1, Min(VINT_LENGTH_BYTE_BASE - in[0], MAX_LENGTH_PREFIX_BYTES - 1));
 		default:
 			return htable_get_big_endian(in, fixed_prefix_width(form));
 	}

@@ -147,6 +147,17 @@ type_invalidation_callback(Datum arg, int cacheid, uint32 hashvalue)
 	}
 }
 
+/* Returns the hash value of the row in a syscache on which the entry depends. */
+static uint32
+hash_value_in_syscache(const CacheEntry *cached, int cacheid)
+{
+	if (cacheid == FOREIGNSERVEROID)
+		return cached->server_hash;
+	if (cacheid == FOREIGNTABLEREL)
+		return cached->table_hash;
+	return cached->statistics_hash;
+}
+
 /* Syscache callback for changes of a foreign table's or server's options, or of a column's statistics. */
 static void
 syscache_invalidation_callback(Datum arg, int cacheid, uint32 hashvalue)
@@ -158,8 +169,7 @@ syscache_invalidation_callback(Datum arg, int cacheid, uint32 hashvalue)
 	{
 		CacheEntry *cached = dlist_container(CacheEntry, lru_node, iter.cur);
 
-		if (hashvalue == 0 || hashvalue == (cacheid == FOREIGNSERVEROID ? cached->server_hash :
-											cacheid == FOREIGNTABLEREL ? cached->table_hash : cached->statistics_hash))
+		if (hashvalue == 0 || hashvalue == hash_value_in_syscache(cached, cacheid))
 			evict_entry(cached);
 	}
 }
@@ -210,9 +220,14 @@ add_type_dependency(CacheEntry *cached, Oid typid)
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for type %u", typid);
 	type = (Form_pg_type) GETSTRUCT(tuple);
-	base = type->typtype == TYPTYPE_DOMAIN ? type->typbasetype
-		: type->typtype == TYPTYPE_RANGE ? get_range_subtype(typid)
-		: type->typtype == TYPTYPE_MULTIRANGE ? get_multirange_range(typid) : get_element_type(typid);
+	if (type->typtype == TYPTYPE_DOMAIN)
+		base = type->typbasetype;
+	else if (type->typtype == TYPTYPE_RANGE)
+		base = get_range_subtype(typid);
+	else if (type->typtype == TYPTYPE_MULTIRANGE)
+		base = get_multirange_range(typid);
+	else
+		base = get_element_type(typid);
 	cached->types = lappend_oid(cached->types, GetSysCacheHashValue1(TYPEOID, ObjectIdGetDatum(typid)));
 	if (type->typtype == TYPTYPE_COMPOSITE)
 		add_rowtype_dependency(cached, typid);
@@ -367,8 +382,11 @@ htable_mapping_make(Oid relid)
 char *
 htable_mapping_cached_table(Oid relid)
 {
-	const MappingHashEntry *entry = cache != NULL ? hash_search(cache, &relid, HASH_FIND, NULL) : NULL;
+	const MappingHashEntry *entry;
 
+	if (cache == NULL)
+		return NULL;
+	entry = hash_search(cache, &relid, HASH_FIND, NULL);
 	return entry != NULL ? pstrdup(entry->cached->mapping->table_name) : NULL;
 }
 

@@ -13,10 +13,14 @@ int
 htable_width_at_position(Oid typid)
 {
 	HtableColumnOptions options = {.encoding = HTABLE_ENCODING_POSTGRES};
-	const HtableCodec *codec = htable_postgres_supports_type(typid) ? htable_codec_make(&options, typid, -1, "") : NULL;
+	const HtableCodec *codec;
 
-	return codec != NULL && codec->key_order != HTABLE_KEY_OPAQUE && codec->key_order != HTABLE_KEY_LEADING ?
-		codec->width : 0;
+	if (!htable_postgres_supports_type(typid))
+		return 0;
+	codec = htable_codec_make(&options, typid, -1, "");
+	if (codec->key_order == HTABLE_KEY_OPAQUE || codec->key_order == HTABLE_KEY_LEADING)
+		return 0;
+	return codec->width;
 }
 
 static int
@@ -52,12 +56,13 @@ check_positions(const HtableMapping *mapping, const List *columns)
 
 	foreach_ptr(const HtableColumn, column, columns)
 	{
-		int			width = column->codec->encoding == HTABLE_ENCODING_POSTGRES ?
-			htable_width_at_position(column->typid) : 0;
 		int			expected = column->element == element ? begin : end;
+		bool		has_unexplained_gap = column->position > expected && column->element <= element + 1;
+		int			width = 0;
 
-		if (width == 0 || column->position < expected ||
-			(column->position > expected && column->element <= element + 1))
+		if (column->codec->encoding == HTABLE_ENCODING_POSTGRES)
+			width = htable_width_at_position(column->typid);
+		if (width == 0 || column->position < expected || has_unexplained_gap)
 			ereport(ERROR,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the position %d",
@@ -76,7 +81,6 @@ add_dropped_elements(HtableMapping *mapping)
 {
 	Bitmapset  *declared = NULL;
 	int			position = 1;
-	ListCell   *lc;
 
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -84,10 +88,10 @@ add_dropped_elements(HtableMapping *mapping)
 			htable_column_is_in_marker(mapping, mapping->columns[i]))
 			declared = bms_add_member(declared, mapping->columns[i]->element);
 	}
-	foreach(lc, htable_option_widths(mapping->options->element_widths))
+	foreach_ptr(const char, width_text, htable_option_widths(mapping->options->element_widths))
 	{
-		int			element = foreach_current_index(lc) + 1;
-		int			width = atoi(lfirst(lc));
+		int			element = foreach_current_index(width_text) + 1;
+		int			width = atoi(width_text);
 
 		if (!bms_is_member(element, declared))
 		{
@@ -120,15 +124,15 @@ shows_cell(const HtableMapping *mapping, const rc_column *cell)
 static void
 add_dropped_cells(HtableMapping *mapping)
 {
-	foreach_ptr(const char, entry, htable_option_entries(mapping->options->former_columns))
+	foreach_ptr(const char, name, htable_option_entries(mapping->options->former_columns))
 	{
-		const char *colon = strchr(entry, ':');
+		const char *colon = strchr(name, ':');
 		rc_column  *cell;
 
 		if (colon == NULL)
 			continue;
 		cell = palloc_object(rc_column);
-		*cell = (rc_column) {htable_option_bytes(pnstrdup(entry, colon - entry)), htable_option_bytes(colon + 1)};
+		*cell = (rc_column) {htable_option_bytes(pnstrdup(name, colon - name)), htable_option_bytes(colon + 1)};
 		if (!shows_cell(mapping, cell))
 			mapping->dropped_cells = lappend(mapping->dropped_cells, cell);
 	}
@@ -144,7 +148,9 @@ why_mvcc_does_not_apply(const HtableMapping *mapping)
 		return "The option \"exclusive\" is off.";
 	if (options->shape != HTABLE_SHAPE_ROW || options->raw || !options->can->has_servers)
 		return "The table does not show the rows of a live HBase table in shape \"row\".";
-	return options->row_ttl > 0 || mapping->ttl != NULL ? "Its rows expire." : NULL;
+	if (options->row_ttl > 0 || mapping->ttl != NULL)
+		return "Its rows expire.";
+	return NULL;
 }
 
 /* Only a table's own option insists on applying.  Nobody reads a concurrent move's copy in an old snapshot. */
@@ -165,7 +171,6 @@ void
 htable_complete_packed_cells(HtableMapping *mapping)
 {
 	List	   *firsts = NIL;
-	ListCell   *lc;
 
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -183,8 +188,8 @@ htable_complete_packed_cells(HtableMapping *mapping)
 			firsts = lappend(firsts, column);
 		mapping->is_packed |= htable_column_is_packed(column);
 	}
-	foreach(lc, firsts)
-		check_positions(mapping, htable_positioned_columns(mapping, lfirst(lc)));
+	foreach_ptr(const HtableColumn, first, firsts)
+		check_positions(mapping, htable_positioned_columns(mapping, first));
 	add_dropped_elements(mapping);
 	if (mapping->options->local_definition != NULL && mapping->options->element_widths != NULL &&
 		mapping->options->exclusive)

@@ -18,9 +18,11 @@
 Oid
 htable_added_parent(Oid relid)
 {
-	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE && get_rel_relispartition(relid) &&
-		htable_option_given(GetForeignTable(relid)->options, "added_parent") != NULL ?
-		get_partition_parent(relid, true) : InvalidOid;
+	if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE || !get_rel_relispartition(relid))
+		return InvalidOid;
+	if (htable_option_given(GetForeignTable(relid)->options, "added_parent") == NULL)
+		return InvalidOid;
+	return get_partition_parent(relid, true);
 }
 
 Oid			htable_copy_of_current_move = InvalidOid;
@@ -42,7 +44,9 @@ guarding_parent(Oid relid, Oid role)
 {
 	Oid			parent = htable_added_parent(relid);
 
-	return OidIsValid(parent) && !has_privs_of_role(role, htable_owner_of_relation(relid)) ? parent : InvalidOid;
+	if (!OidIsValid(parent) || has_privs_of_role(role, htable_owner_of_relation(relid)))
+		return InvalidOid;
+	return parent;
 }
 
 /* The statement may have named any ancestor. */
@@ -68,10 +72,13 @@ parent_grants_columns(Oid parent, Oid relid, Oid role, AclMode mode, const Bitma
 	for (int bit = -1; (bit = bms_next_member(columns, bit)) >= 0;)
 	{
 		AttrNumber	attnum = bit + FirstLowInvalidHeapAttributeNumber;
+		AclResult	result;
 
-		if ((attnum == InvalidAttrNumber ? pg_attribute_aclcheck_all(parent, role, mode, ACLMASK_ALL) :
-			 pg_attribute_aclcheck(parent, get_attnum(parent, get_attname(relid, attnum, false)), role, mode)) !=
-			ACLCHECK_OK)
+		if (attnum == InvalidAttrNumber)
+			result = pg_attribute_aclcheck_all(parent, role, mode, ACLMASK_ALL);
+		else
+			result = pg_attribute_aclcheck(parent, get_attnum(parent, get_attname(relid, attnum, false)), role, mode);
+		if (result != ACLCHECK_OK)
 			return false;
 	}
 	return !bms_is_empty(columns) || pg_attribute_aclcheck_all(parent, role, mode, ACLMASK_ANY) == ACLCHECK_OK;
@@ -183,7 +190,9 @@ htable_may_read_row_key_of_table(Oid relid)
 	if (may_select_via_table_or_ancestor(relid, NULL))
 		return true;
 	LockRelationOid(relid, AccessShareLock);
-	mapping = get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_try(relid) : NULL;
+	if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE)
+		return false;
+	mapping = htable_mapping_try(relid);
 	return mapping != NULL && htable_may_read_key(mapping);
 }
 

@@ -285,9 +285,11 @@ htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 static inline bool
 htable_column_shows_cell(const HtableColumn *column, rc_bytes family, rc_bytes qualifier)
 {
-	return rc_bytes_equal(column->family, family) &&
-		(column->kind == HTABLE_COLUMN_MAP ? htable_map_has(column, qualifier) :
-		 rc_bytes_equal(column->qualifier, qualifier));
+	if (!rc_bytes_equal(column->family, family))
+		return false;
+	if (column->kind == HTABLE_COLUMN_MAP)
+		return htable_map_has(column, qualifier);
+	return rc_bytes_equal(column->qualifier, qualifier);
 }
 
 /* ---- derived_parts.c: parts of the row key that are generated from cells ---- */

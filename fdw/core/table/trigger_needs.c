@@ -33,7 +33,9 @@ htable_trigger_is_of_fkey(const Trigger *trigger)
 bool
 htable_has_user_trigger(Relation rel, int events, bool only_row_level)
 {
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	if (rel->trigdesc == NULL)
+		return false;
+	for (int i = 0; i < rel->trigdesc->numtriggers; i++)
 	{
 		const Trigger *trigger = &rel->trigdesc->triggers[i];
 
@@ -65,14 +67,18 @@ htable_columns_read_by_triggers(Relation rel, const HtableMapping *mapping, int 
 	Assert(event == TRIGGER_TYPE_UPDATE || event == TRIGGER_TYPE_DELETE);
 	if (htable_has_user_trigger(rel, event, true))
 		return bms_add_range(NULL, 1, Max(mapping->natts, 1));
+	if (rel->trigdesc == NULL)
+		return NULL;
 	for (int i = 0; i < mapping->nkeys; i++)
 		changes_row_key |= bms_is_member(mapping->keys[i].column->attnum, written);
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	for (int i = 0; i < rel->trigdesc->numtriggers; i++)
 	{
 		const Trigger *trigger = &rel->trigdesc->triggers[i];
-		Bitmapset  *columns = (trigger->tgtype & event) != 0 && TRIGGER_FOR_ROW(trigger->tgtype) ?
-			columns_of_key_trigger(trigger) : NULL;
+		Bitmapset  *columns;
 
+		if ((trigger->tgtype & event) == 0 || !TRIGGER_FOR_ROW(trigger->tgtype))
+			continue;
+		columns = columns_of_key_trigger(trigger);
 		if (changes_row_key || bms_overlap(columns, written))
 			read = bms_join(read, columns);
 	}
@@ -83,15 +89,18 @@ htable_columns_read_by_triggers(Relation rel, const HtableMapping *mapping, int 
 bool
 htable_triggers_ignore_upsert(Relation rel, const HtableMapping *mapping, const Bitmapset *set)
 {
-	Bitmapset  *cells = bms_copy(set);
+	Bitmapset  *cells;
 	Bitmapset  *row_key = NULL;
 
+	if (rel->trigdesc == NULL)
+		return true;
+	cells = bms_copy(set);
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		cells = bms_del_member(cells, mapping->keys[i].column->attnum);
 		row_key = bms_add_member(row_key, mapping->keys[i].column->attnum);
 	}
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	for (int i = 0; i < rel->trigdesc->numtriggers; i++)
 	{
 		const Trigger *trigger = &rel->trigdesc->triggers[i];
 
