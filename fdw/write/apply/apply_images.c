@@ -17,7 +17,9 @@
 static bool
 changes_keys(const HtableIndexSet *indexes, const rc_netrow *net)
 {
-	for (int i = 0; indexes != NULL && i < indexes->n; i++)
+	int			nindexes = indexes != NULL ? indexes->n : 0;
+
+	for (int i = 0; i < nindexes; i++)
 	{
 		const HtableIndex *index = indexes->indexes[i].index;
 
@@ -38,8 +40,12 @@ overwritten_cells(const rc_netrow *net, const rc_row *before)
 		const rc_net_cell *written = &net->cells[i];
 		const rc_cell *old = rc_net_find_stored(before, written->family, written->qualifier);
 
-		cells[i] = old != NULL ? *old :
-			(rc_cell) {.family = written->family,.qualifier = written->qualifier,.type = RC_CELL_DELETE_COLUMN};
+		if (old != NULL)
+			cells[i] = *old;
+		else
+			cells[i] = (rc_cell) {
+				.family = written->family,.qualifier = written->qualifier,.type = RC_CELL_DELETE_COLUMN
+			};
 	}
 	return (rc_row) {.cells = cells,.ncells = net->ncells};
 }

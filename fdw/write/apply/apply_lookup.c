@@ -63,12 +63,14 @@ typedef struct NameSet
 static void
 add_name_to_set(NameSet *set, rc_bytes name)
 {
-	for (int i = 0; i < set->n && !set->all; i++)
+	if (set->all)
+		return;
+	for (int i = 0; i < set->n; i++)
 	{
 		if (rc_bytes_equal(set->names[i], name))
 			return;
 	}
-	set->all = set->all || set->n == lengthof(set->names);
+	set->all = set->n == lengthof(set->names);
 	if (!set->all)
 		set->names[set->n++] = name;
 }
@@ -201,15 +203,18 @@ families_used_by_changes(const HtableMultiGet *get, List *rows)
 	foreach_ptr(const HtableRowChange, row, rows)
 	{
 		rc_netrow	net = row->net;
+		bool		is_plain = row->refusals == 0 && !row->one_cell && net.nscopes == 0 && net.nversions == 0;
+		bool		exists_in_any_family = net.nexists == 1 && net.exists->n == (size_t) get->nfamilies;
 
-		if (row->refusals > 0 || row->one_cell || net.nscopes > 0 || net.nversions > 0 || net.nexists != 1 ||
-			net.exists->n != (size_t) get->nfamilies || (net.ncompared > 0 && !htable_change_compares_values(&net)))
+		if (!is_plain || !exists_in_any_family || (net.ncompared > 0 && !htable_change_compares_values(&net)))
 			return none;
 		net.nexists = 0;
 		collect_families_and_qualifiers(&net, used, &(NameSet) {.all = true});
 	}
 	qsort(used->names, used->n, sizeof(rc_bytes), htable_bytes_order);
-	return used->n < get->nfamilies ? (rc_net_families) {.names = used->names,.n = used->n} : none;
+	if (used->n >= get->nfamilies)
+		return none;
+	return (rc_net_families) {.names = used->names,.n = used->n};
 }
 
 void
@@ -217,8 +222,12 @@ htable_describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first
 {
 	Relation	rel;
 
-	get->expected = first->net.nexists > 0 ? RC_EXPECT_PRESENT :
-		rc_netrow_has_any_family(&first->net.absent) ? RC_EXPECT_ABSENT : RC_EXPECT_UNKNOWN;
+	if (first->net.nexists > 0)
+		get->expected = RC_EXPECT_PRESENT;
+	else if (rc_netrow_has_any_family(&first->net.absent))
+		get->expected = RC_EXPECT_ABSENT;
+	else
+		get->expected = RC_EXPECT_UNKNOWN;
 	if (get->nkeys < RC_MIN_KEYS_TO_SCAN || !OidIsValid(first->relid) ||
 		(rel = try_relation_open(first->relid, AccessShareLock)) == NULL)
 		return;
@@ -246,10 +255,14 @@ qualifiers_beside_large_values(const List *rows, bool for_images)
 			return NIL;
 		for (size_t i = 0; i < row->net.ncompared; i++)
 			add_name_to_set(used, row->net.compared[i].qualifier);
-		for (size_t i = 0; i < row->net.ncells && row->net.nexists > 0; i++)
+		if (row->net.nexists == 0)
+			continue;
+		for (size_t i = 0; i < row->net.ncells; i++)
 			add_name_to_set(used, row->net.cells[i].qualifier);
 	}
-	for (int i = 0; i < used->n && used->n <= HTABLE_MAX_KEPT_VALUES + 1; i++)
+	if (used->n > HTABLE_MAX_KEPT_VALUES + 1)
+		return NIL;
+	for (int i = 0; i < used->n; i++)
 		qualifiers = lappend(qualifiers, &used->names[i]);
 	return qualifiers;
 }
@@ -260,7 +273,9 @@ sole_image_owner(const HtableApply *apply, const HtableRowChange *row)
 {
 	const HtableImageOwner *owner = linitial(apply->image_owners);
 
-	return list_length(apply->image_owners) == 1 && owner->relid == row->relid ? owner : NULL;
+	if (list_length(apply->image_owners) != 1 || owner->relid != row->relid)
+		return NULL;
+	return owner;
 }
 
 /* The row must exist, and the change must list all cells that it replaces. */
@@ -270,8 +285,11 @@ htable_change_has_partial_image(const HtableApply *apply, const HtableRowChange 
 	const HtableImageOwner *owner = sole_image_owner(apply, row);
 	const rc_netrow *net = &row->net;
 
-	return owner != NULL && owner->takes_partial_images && net->nexists > 0 && net->ncells > 0 &&
-		net->nversions == 0 && !rc_netrow_has_any_family(&net->emptied) && !rc_netrow_has_any_family(&net->absent);
+	if (owner == NULL || !owner->takes_partial_images)
+		return false;
+	if (net->nexists == 0 || net->ncells == 0 || net->nversions > 0)
+		return false;
+	return !rc_netrow_has_any_family(&net->emptied) && !rc_netrow_has_any_family(&net->absent);
 }
 
 static bool
@@ -355,17 +373,25 @@ htable_make_column_lookup(HtableApply *apply, List *rows)
 	bool		needs_all_values = false;
 	bool		needs_whole_images = false;
 	bool		needs_partial_images = false;
+	bool		needs_unchanged_cells;
 
 	*lookup = (HtableColumnLookup) {htable_make_get_for_changes(apply, rows), PG_INT64_MAX};
 	get->raw = get->no_values = true;
-	get->max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_MIN_ROWS_TO_USE_ENDPOINT ?
-		DELETE_LOOKUP_MAX_VERSIONS : 1;
+	if (apply->exclusive_at != 0 && list_length(rows) > HTABLE_MIN_ROWS_TO_USE_ENDPOINT)
+		get->max_versions = DELETE_LOOKUP_MAX_VERSIONS;
+	else
+		get->max_versions = 1;
 	get->denied = &lookup->denied;
 	foreach_ptr(HtableRowChange, row, rows)
 	{
 		row->current.ncells = 0;
 		if (htable_change_needs_lookup_for_image(apply, row))
-			*(htable_change_has_partial_image(apply, row) ? &needs_partial_images : &needs_whole_images) = true;
+		{
+			if (htable_change_has_partial_image(apply, row))
+				needs_partial_images = true;
+			else
+				needs_whole_images = true;
+		}
 		needs_old_entries |= htable_change_affects_indexes(apply->indexes, &row->net) &&
 			!rc_netrow_has_any_family(&row->net.absent);
 		lookup->earliest = Min(lookup->earliest, htable_earliest_explicit_timestamp(&row->net));
@@ -401,8 +427,8 @@ htable_make_column_lookup(HtableApply *apply, List *rows)
 		get->used.n = get->nfamilies = get->nqualifiers = 0;
 		get->denied = NULL;
 	}
-	if (!needs_old_entries && !needs_all_values && !needs_whole_images && !needs_partial_images &&
-		get->but_values_of == NIL)
+	needs_unchanged_cells = needs_old_entries || needs_all_values || needs_whole_images;
+	if (!needs_unchanged_cells && !needs_partial_images && get->but_values_of == NIL)
 		htable_seek_to_changed_cells(get, rows);
 	return lookup;
 }

@@ -166,8 +166,10 @@ htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const HtableRowCh
 	action->resend &= apply->phoenix->index == NULL;
 	if (row->net.nversions > 0 || action->nmutations == 0 || mutations[0].kind != RC_DELETE || action_has_ttl(action))
 		return;
-	mutations[0] = action->nmutations == 1 && rc_netrow_has_any_family(&row->net.emptied) ?
-		make_whole_row_delete(apply, row, mutations) : make_per_column_delete(row, mutations);
+	if (action->nmutations == 1 && rc_netrow_has_any_family(&row->net.emptied))
+		mutations[0] = make_whole_row_delete(apply, row, mutations);
+	else
+		mutations[0] = make_per_column_delete(row, mutations);
 	if (mutations[0].ncells == 0)
 	{
 		action->mutations++;
@@ -180,8 +182,11 @@ htable_refuse_timestamps_if_indexed(const HtableApply *apply, const rc_netrow *n
 {
 	bool		has_times = net->nversions > 0;
 
-	for (size_t i = 0; i < net->ncells && apply->phoenix->valid_until != 0; i++)
-		has_times |= net->cells[i].timestamp >= 0 || net->cells[i].ttl > 0;
+	if (apply->phoenix->valid_until != 0)
+	{
+		for (size_t i = 0; i < net->ncells; i++)
+			has_times |= net->cells[i].timestamp >= 0 || net->cells[i].ttl > 0;
+	}
 	if (has_times)
 		htable_index_writes_forbid(apply->phoenix, HTABLE_INDEX_SETS_TIMES);
 }

@@ -106,8 +106,9 @@ htable_history_newest_timestamp(const HtableHistory *history)
 static HistoryKey
 key_of_list(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	return history->lists == HTABLE_HISTORY_BY_TIME ? (HistoryKey) {no_name, no_name, time, KEY_TYPE_LIST_OF_PUTS} :
-		(HistoryKey) {family, qualifier, 0, KEY_TYPE_LIST_OF_PUTS};
+	if (history->lists == HTABLE_HISTORY_BY_TIME)
+		return (HistoryKey) {no_name, no_name, time, KEY_TYPE_LIST_OF_PUTS};
+	return (HistoryKey) {family, qualifier, 0, KEY_TYPE_LIST_OF_PUTS};
 }
 
 static void
@@ -119,9 +120,10 @@ link_put(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time
 	if (history->nputs == history->max_puts)
 	{
 		history->max_puts = Max(2 * history->max_puts, 32);
-		history->puts = history->puts == NULL
-			? MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(PutLink) * history->max_puts)
-			: repalloc_huge(history->puts, sizeof(PutLink) * history->max_puts);
+		if (history->puts == NULL)
+			history->puts = MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(PutLink) * history->max_puts);
+		else
+			history->puts = repalloc_huge(history->puts, sizeof(PutLink) * history->max_puts);
 	}
 	history->puts[history->nputs] = (PutLink) {family, qualifier, time, found ? entry->newest : -1};
 	entry->newest = history->nputs++;
@@ -216,10 +218,11 @@ htable_history_count_newer_versions(const HtableHistory *history, rc_bytes famil
 	while ((entry = entries_iterate(history->entries, &at)) != NULL)
 	{
 		const HistoryKey *key = &entry->key;
+		bool		is_newer_put = key->type == RC_CELL_PUT && entry->newest >= 0 && key->time > time;
 
-		n += key->type == RC_CELL_PUT && entry->newest >= 0 && key->time > time &&
-			rc_bytes_equal(key->qualifier, qualifier) && rc_bytes_equal(key->family, family) &&
-			htable_history_hiding_marker_time(history, family, qualifier, key->time) < 0;
+		if (is_newer_put && rc_bytes_equal(key->qualifier, qualifier) && rc_bytes_equal(key->family, family) &&
+			htable_history_hiding_marker_time(history, family, qualifier, key->time) < 0)
+			n++;
 	}
 	return n;
 }
@@ -229,7 +232,9 @@ lists_visible_cell(const HtableHistory *history, HistoryKey list)
 {
 	const HistoryEntry *entry = entries_lookup(history->entries, list);
 
-	for (int64 i = entry != NULL ? entry->newest : -1; i >= 0; i = history->puts[i].previous)
+	if (entry == NULL)
+		return false;
+	for (int64 i = entry->newest; i >= 0; i = history->puts[i].previous)
 	{
 		const PutLink *put = &history->puts[i];
 

@@ -112,7 +112,10 @@ htable_choose_one_cell_condition(const rc_netrow *net, const rc_row *stored)
 	HtableOneCellCondition check;
 
 	Assert(net->ncompared > 0 || stored != NULL);
-	check.condition = net->ncompared > 0 ? condition_on_best_column(net) : condition_on_best_existing_cell(net, stored);
+	if (net->ncompared > 0)
+		check.condition = condition_on_best_column(net);
+	else
+		check.condition = condition_on_best_existing_cell(net, stored);
 	check.gap = describe_untested_conditions(net, &check.condition);
 	return check;
 }

@@ -37,9 +37,11 @@ add_family_filter(List *filters, const rc_net_families *families)
 {
 	List	   *arms = NIL;
 
-	for (size_t i = 0; i < families->n && !families->all; i++)
+	if (families->all || families->n == 0)
+		return filters;
+	for (size_t i = 0; i < families->n; i++)
 		arms = lappend(arms, rc_filter_family(host, RC_EQUAL, families->names[i]));
-	return arms != NIL ? lappend(filters, htable_filter_list(false, arms)) : filters;
+	return lappend(filters, htable_filter_list(false, arms));
 }
 
 /* ---- tests that columns are unchanged ---- */
@@ -78,11 +80,19 @@ add_column_filters(List *filters, HtableCompared *found, int n)
 	if (n >= MIN_COLUMNS_TO_USE_FILTER_TREE)
 		cells = extract_columns_with_values(found, &n, &ncells);
 	for (int i = 0; i < n; i++)
-		filters = lappend(filters, found[i].value.data != NULL ?
-						  rc_filter_column_value(host, found[i].family, found[i].qualifier, RC_EQUAL,
-												 found[i].value, true) :
-						  rc_filter_column_exists(host, found[i].family, found[i].qualifier, false));
-	return ncells > 0 ? lappend(filters, rc_filter_has_cells(host, cells, ncells)) : filters;
+	{
+		const HtableCompared *column = &found[i];
+		rc_filter  *filter;
+
+		if (column->value.data != NULL)
+			filter = rc_filter_column_value(host, column->family, column->qualifier, RC_EQUAL, column->value, true);
+		else
+			filter = rc_filter_column_exists(host, column->family, column->qualifier, false);
+		filters = lappend(filters, filter);
+	}
+	if (ncells > 0)
+		filters = lappend(filters, rc_filter_has_cells(host, cells, ncells));
+	return filters;
 }
 
 rc_condition
@@ -180,11 +190,14 @@ condition_for_absent_row(const rc_netrow *net, const HtableConditionInputs *form
 	}
 	else if (form->guarded && net->ncells > 0)
 	{
-		const rc_net_cell *sentinel = form->sentinel != NULL ?
-			rc_net_find_cell(net, form->sentinel->family, form->sentinel->qualifier) : NULL;
+		const rc_net_cell *tested = NULL;
 
-		condition.family = (sentinel != NULL ? sentinel : net->cells)->family;
-		condition.qualifier = (sentinel != NULL ? sentinel : net->cells)->qualifier;
+		if (form->sentinel != NULL)
+			tested = rc_net_find_cell(net, form->sentinel->family, form->sentinel->qualifier);
+		if (tested == NULL)
+			tested = net->cells;
+		condition.family = tested->family;
+		condition.qualifier = tested->qualifier;
 	}
 	else
 		condition.kind = RC_CONDITION_NONE;
@@ -218,8 +231,10 @@ filter_of_span(const rc_netrow *net)
 	{
 		rc_bytes	name = i < net->ncells ? net->cells[i].qualifier : net->compared[i - net->ncells].qualifier;
 
-		least = htable_bytes_compare(name, least) < 0 ? name : least;
-		greatest = htable_bytes_compare(name, greatest) > 0 ? name : greatest;
+		if (htable_bytes_compare(name, least) < 0)
+			least = name;
+		if (htable_bytes_compare(name, greatest) > 0)
+			greatest = name;
 	}
 	return htable_filter_seeking_range(host, least, &greatest);
 }
@@ -233,12 +248,13 @@ filter_seeking_to_columns(const rc_netrow *net, const List *witnesses)
 {
 	rc_bytes	names[MIN_COLUMNS_TO_USE_FILTER_TREE];
 	size_t		n = 0;
+	bool		concerns_other_cells;
 
 	if (htable_enable_qualifier_range && htable_change_concerns_only_named_cells(net) && net->nversions == 0 &&
 		htable_change_compares_values(net))
 		return filter_of_span(net);
-	if (!htable_enable_projection || net->nexists == 0 || net->nscopes > 0 || net->nversions > 0 ||
-		rc_netrow_has_any_family(&net->emptied) ||
+	concerns_other_cells = net->nscopes > 0 || net->nversions > 0 || rc_netrow_has_any_family(&net->emptied);
+	if (!htable_enable_projection || net->nexists == 0 || concerns_other_cells ||
 		net->ncells + net->ncompared + list_length(witnesses) >= lengthof(names))
 		return NULL;
 	for (size_t i = 0; i < net->ncells; i++)
@@ -257,15 +273,19 @@ filter_seeking_to_columns(const rc_netrow *net, const List *witnesses)
 static rc_condition
 condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *form, int64 since)
 {
-	HtableTimestampGuard guard = form->guarded || form->tests_scopes ? htable_make_timestamp_guard(net, form, since) :
-		(HtableTimestampGuard) {NIL, NIL};
-	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * Max(net->ncompared, 1), MCXT_ALLOC_HUGE);
-	int			n = choose_columns_to_compare(net, since, form->guarded, columns);
+	HtableTimestampGuard guard = {NIL, NIL};
+	HtableCompared *columns;
+	int			n;
 	const rc_net_families *unproven = NULL;
-	List	   *filters = guard.filters;
+	List	   *filters;
 	List	   *witnesses = NIL;
-	rc_filter  *seeking;
+	rc_filter  *seeking = NULL;
 
+	if (form->guarded || form->tests_scopes)
+		guard = htable_make_timestamp_guard(net, form, since);
+	filters = guard.filters;
+	columns = palloc_extended(sizeof(HtableCompared) * Max(net->ncompared, 1), MCXT_ALLOC_HUGE);
+	n = choose_columns_to_compare(net, since, form->guarded, columns);
 	if (filters == NIL && n == 0 && net->nexists == 1 && form->witness != NULL)
 		return (rc_condition) {
 			.kind = RC_CONDITION_COMPARE,.op = RC_NOT_EQUAL,.value = htable_text_bytes(UNLIKELY_VALUE),
@@ -290,7 +310,8 @@ condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *fo
 	}
 	if (filters == NIL && unproven == NULL && n == 1)
 		return htable_condition_on_column_values(columns, n);
-	seeking = unproven == NULL ? filter_seeking_to_columns(net, witnesses) : NULL;
+	if (unproven == NULL)
+		seeking = filter_seeking_to_columns(net, witnesses);
 	if (filters == NIL && unproven == NULL && n > 1)
 		return condition_from_all_filters(add_column_filters(seeking != NULL ? list_make1(seeking) : NIL, columns, n));
 	if (seeking != NULL)
@@ -298,7 +319,9 @@ condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *fo
 	filters = lappend(add_column_filters(filters, columns, n), rc_filter_columns_after(host, 0));
 	if (form->copies_time && unproven == NULL && n < MIN_COLUMNS_TO_USE_FILTER_TREE)
 		filters = add_same_timestamp_filter(filters, &guard, columns, n);
-	return condition_from_all_filters(unproven != NULL ? add_family_filter(filters, unproven) : filters);
+	if (unproven != NULL)
+		filters = add_family_filter(filters, unproven);
+	return condition_from_all_filters(filters);
 }
 
 bool

@@ -26,7 +26,9 @@ const char *
 htable_hint_for_backdated_write(HtableApply *apply, HtableDeleteTimestamp option, rc_bytes family,
 								const rc_row *visible, int64 by)
 {
-	for (size_t i = 0; visible != NULL && i < visible->ncells; i++)
+	size_t		nvisible = visible != NULL ? visible->ncells : 0;
+
+	for (size_t i = 0; i < nvisible; i++)
 	{
 		if ((int64) visible->cells[i].timestamp == by)
 			return "Give a later timestamp, or none.";
@@ -42,9 +44,10 @@ htable_hint_for_backdated_write(HtableApply *apply, HtableDeleteTimestamp option
 static bool
 is_deleted_without_timestamp(const rc_netrow *net, const rc_cell *cell)
 {
-	const rc_net_cell *new = cell->type == RC_CELL_DELETE_FAMILY ? NULL :
-		rc_net_find_cell(net, cell->family, cell->qualifier);
+	const rc_net_cell *new = NULL;
 
+	if (cell->type != RC_CELL_DELETE_FAMILY)
+		new = rc_net_find_cell(net, cell->family, cell->qualifier);
 	return (new != NULL && new->value.data == NULL && new->timestamp < 0) ||
 		rc_netrow_has_family(&net->emptied, cell->family);
 }
@@ -62,8 +65,12 @@ htable_choose_delete_time(HtableApply *apply, HtableRowChange *row)
 		if (!is_deleted_without_timestamp(&row->net, &stored->cells[i]) ||
 			!htable_markers_have_delete_time(apply, row->delete_timestamp, stored->cells[i].family))
 			continue;
-		row->keeps_past_until = apply->exclusive_at != 0 ? apply->exclusive_at :
-			(row->stamped_at != 0 ? row->stamped_at : htable_instant_now()) - RC_MAX_CLOCK_SKEW_MS - 1;
+		if (apply->exclusive_at != 0)
+			row->keeps_past_until = apply->exclusive_at;
+		else if (row->stamped_at != 0)
+			row->keeps_past_until = row->stamped_at - RC_MAX_CLOCK_SKEW_MS - 1;
+		else
+			row->keeps_past_until = htable_instant_now() - RC_MAX_CLOCK_SKEW_MS - 1;
 		return;
 	}
 }
@@ -77,10 +84,17 @@ time_before_covered_puts(const rc_netrow *net, const rc_action *action, const rc
 {
 	for (const rc_mutation *put = action->mutations; put < action->mutations + action->nmutations; put++)
 	{
-		for (const rc_cell *cell = put->cells; put->kind == RC_PUT && cell < put->cells + put->ncells; cell++)
+		if (put->kind != RC_PUT)
+			continue;
+		for (const rc_cell *cell = put->cells; cell < put->cells + put->ncells; cell++)
 		{
-			if (marker->type == RC_CELL_DELETE_FAMILY ? rc_netrow_has_family(&net->emptied, cell->family) :
-				htable_name_compare(cell->family, cell->qualifier, marker->family, marker->qualifier) == 0)
+			bool		is_covered;
+
+			if (marker->type == RC_CELL_DELETE_FAMILY)
+				is_covered = rc_netrow_has_family(&net->emptied, cell->family);
+			else
+				is_covered = htable_name_compare(cell->family, cell->qualifier, marker->family, marker->qualifier) == 0;
+			if (is_covered)
 				time = Min(time, (int64) cell->timestamp - 1);
 		}
 	}

@@ -26,11 +26,12 @@ rc_filter *
 htable_filter_list(bool must_pass_all, const List *filters)
 {
 	rc_filter **array = palloc_extended(sizeof(rc_filter *) * list_length(filters), MCXT_ALLOC_HUGE);
-	const ListCell *lc;
 
-	foreach(lc, filters)
-		array[foreach_current_index(lc)] = lfirst(lc);
-	return list_length(filters) == 1 ? array[0] : rc_filter_list(host, must_pass_all, array, list_length(filters));
+	foreach_ptr(rc_filter, filter, filters)
+		array[foreach_current_index(filter)] = filter;
+	if (list_length(filters) == 1)
+		return array[0];
+	return rc_filter_list(host, must_pass_all, array, list_length(filters));
 }
 
 /* Returns a filter which requires each cell of the row to be in another family, or to pass one of the tests. */
@@ -80,8 +81,8 @@ filter_rejecting_new_families(const List *names)
 {
 	List	   *known = NIL;
 
-	foreach_ptr(const rc_bytes, bytes, names)
-		known = lappend(known, rc_filter_family(host, RC_EQUAL, *bytes));
+	foreach_ptr(const rc_bytes, name, names)
+		known = lappend(known, rc_filter_family(host, RC_EQUAL, *name));
 	return rc_filter_every_cell(host, htable_filter_list(false, known));
 }
 
@@ -100,8 +101,11 @@ old_timestamps_of_written_columns(const FamilyCells *family, int64 since)
 
 		while (at < family->nstored && htable_bytes_compare(family->stored[at].qualifier, qualifier) < 0)
 			at++;
-		times[i] = at < family->nstored && rc_bytes_equal(family->stored[at].qualifier, qualifier) &&
-			(int64) family->stored[at].timestamp >= since ? (int64) family->stored[at].timestamp : -1;
+		if (at < family->nstored && rc_bytes_equal(family->stored[at].qualifier, qualifier) &&
+			(int64) family->stored[at].timestamp >= since)
+			times[i] = (int64) family->stored[at].timestamp;
+		else
+			times[i] = -1;
 	}
 	return times;
 }
@@ -114,8 +118,10 @@ static rc_filter *
 accepted_timestamps_filter(int64 seen, int64 put_at)
 {
 	int64		times[HTABLE_HOT_ROW_MAX_AGE_MS + 1];
-	int			n = put_at > seen && put_at - seen <= HTABLE_HOT_ROW_MAX_AGE_MS ? (int) (put_at - seen) + 1 : 1;
+	int			n = 1;
 
+	if (put_at > seen && put_at - seen <= HTABLE_HOT_ROW_MAX_AGE_MS)
+		n += (int) (put_at - seen);
 	for (int i = 0; i < n; i++)
 		times[i] = seen + i;
 	return rc_filter_timestamps(host, times, n);
@@ -163,12 +169,14 @@ add_column_timestamp_filters(HtableTimestampGuard *guard, const FamilyCells *fam
 static List *
 append_name_if_missing(List *names, const rc_bytes *name)
 {
-	foreach_ptr(const rc_bytes, bytes, names)
+	foreach_ptr(const rc_bytes, known, names)
 	{
-		if (rc_bytes_equal(*bytes, *name))
+		if (rc_bytes_equal(*known, *name))
 			return names;
 	}
-	return name->len > 0 ? lappend(names, (void *) name) : names;
+	if (name->len > 0)
+		names = lappend(names, (void *) name);
+	return names;
 }
 
 static List *
@@ -222,15 +230,16 @@ htable_make_timestamp_guard(const rc_netrow *net, const HtableConditionInputs *f
 	HtableTimestampGuard guard = {NIL, NIL};
 	List	   *names = families_of_row_or_change(net, form->stored);
 
-	foreach_ptr(const rc_bytes, bytes, names)
+	foreach_ptr(const rc_bytes, name, names)
 	{
-		FamilyCells family = collect_cells_of_family(net, form->stored, *bytes);
+		FamilyCells family = collect_cells_of_family(net, form->stored, *name);
 		bool		in_scope = change_has_scope_in_family(net, family.name);
 		bool		names_columns = in_scope && family.nstored > 0 && family.nstored <= HTABLE_MAX_GUARDED_COLUMNS;
 		bool		as_whole = in_scope || rc_netrow_has_family(&net->emptied, family.name) ||
 			family.nwritten > HTABLE_MAX_GUARDED_COLUMNS;
+		bool		tests_family = form->guarded ? as_whole : in_scope && !names_columns;
 
-		if (form->guarded ? as_whole : in_scope && !names_columns)
+		if (tests_family)
 			guard.filters = lappend(guard.filters, filter_family_timestamps_unchanged(&family, form->rejected));
 		else if (form->guarded && family.nwritten > 0)
 			add_column_timestamp_filters(&guard, &family, since, form->put_at);

@@ -71,8 +71,9 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 	{
 		const rc_cell *cell = &row->cells[i];
 
-		size += sizeof(rc_cell) + cell->family.len + cell->qualifier.len +
-			(should_copy_cell_value(cell, net) ? cell->value.len : 0);
+		size += sizeof(rc_cell) + cell->family.len + cell->qualifier.len;
+		if (should_copy_cell_value(cell, net))
+			size += cell->value.len;
 	}
 	cells = palloc_extended(size, MCXT_ALLOC_HUGE);
 	at = (char *) (cells + row->ncells);
@@ -83,8 +84,10 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 		cells[i] = *cell;
 		cells[i].family = htable_bytes_copy_to(&at, cell->family);
 		cells[i].qualifier = htable_bytes_copy_to(&at, cell->qualifier);
-		cells[i].value = should_copy_cell_value(cell, net) ? htable_bytes_copy_to(&at, cell->value) :
-			(rc_bytes) {omitted_value, sizeof(omitted_value)};
+		if (should_copy_cell_value(cell, net))
+			cells[i].value = htable_bytes_copy_to(&at, cell->value);
+		else
+			cells[i].value = (rc_bytes) {omitted_value, sizeof(omitted_value)};
 	}
 	Assert(at == (char *) cells + size);
 	return cells;
@@ -166,11 +169,16 @@ may_have_expired_cells(RowStateLookup *lookup, const rc_row *row)
 	if (!lookup->has_expiry)
 		lookup->expiry = htable_family_expiry(get->connection, get->table_name, is_untested);
 	lookup->has_expiry = true;
-	for (size_t i = 0; lookup->expiry.families.n > 0 && i < row->ncells; i++)
+	if (lookup->expiry.families.n > 0)
 	{
-		if ((int64) row->cells[i].timestamp < htable_instant_now() + CLOCK_SKEW_MS - lookup->expiry.least_ttl * 1000 &&
-			htable_kept_families_contain(&lookup->expiry.families, row->cells[i].family))
-			return true;
+		for (size_t i = 0; i < row->ncells; i++)
+		{
+			int64		expired_before = htable_instant_now() + CLOCK_SKEW_MS - lookup->expiry.least_ttl * 1000;
+
+			if ((int64) row->cells[i].timestamp < expired_before &&
+				htable_kept_families_contain(&lookup->expiry.families, row->cells[i].family))
+				return true;
+		}
 	}
 	return is_untested && !lookup->expiry.is_known;
 }
@@ -181,10 +189,12 @@ needs_confirmation(RowStateLookup *lookup, int key_index, const rc_row *row)
 {
 	const HtableMultiGet *get = lookup->get;
 	HtableExpiry expiry;
+	bool		may_be_expired;
 
-	if (get->is_obstacle == NULL || row->ncells == 0 ||
-		!((get->max_versions != RC_ALL_VERSIONS && may_have_expired_cells(lookup, row)) ||
-		  get->is_obstacle(get->ctx, key_index, row)))
+	if (get->is_obstacle == NULL || row->ncells == 0)
+		return false;
+	may_be_expired = get->max_versions != RC_ALL_VERSIONS && may_have_expired_cells(lookup, row);
+	if (!may_be_expired && !get->is_obstacle(get->ctx, key_index, row))
 		return false;
 	if (!htable_raw_reads_omit_expired_cells(get->connection))
 		return true;
@@ -311,16 +321,17 @@ look_up_keys(RowStateLookup *lookup, const List *key_indexes)
 	const HtableMultiGet *get = lookup->get;
 
 	lookup->assumed = lookup->unclear = lookup->unconfirmed = NIL;
-	read_rows_of_keys(lookup, key_indexes, get->raw, get->max_versions,
-					  get->raw && get->max_versions != RC_ALL_VERSIONS ? derive_state_from_raw_row :
-					  deliver_or_keep_cells);
+	if (get->raw && get->max_versions != RC_ALL_VERSIONS)
+		read_rows_of_keys(lookup, key_indexes, true, get->max_versions, derive_state_from_raw_row);
+	else
+		read_rows_of_keys(lookup, key_indexes, get->raw, get->max_versions, deliver_or_keep_cells);
 	read_rows_of_keys(lookup, lookup->assumed, true, RC_ALL_VERSIONS, store_newest_timestamps);
 	read_rows_of_keys(lookup, lookup->unclear, false, 1, deliver_visible_cells);
 	read_rows_of_keys(lookup, lookup->unconfirmed, false, RC_ALL_VERSIONS, deliver_confirmed_versions);
-	foreach_int(number, lookup->unconfirmed)
+	foreach_int(key_index, lookup->unconfirmed)
 	{
-		if (lookup->states[number].visible.ncells > 0)
-			deliver_confirmed_versions(lookup, number, NULL);
+		if (lookup->states[key_index].visible.ncells > 0)
+			deliver_confirmed_versions(lookup, key_index, NULL);
 	}
 }
 
@@ -379,7 +390,10 @@ htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_
 	if (reads_used_families_first(get))
 		key_indexes = look_up_used_families(&lookup, key_indexes);
 	look_up_keys(&lookup, key_indexes);
-	for (int i = 0; i < get->nkeys && get->denied != NULL; i++)
-		lookup.states[i].denied = *get->denied;
+	if (get->denied != NULL)
+	{
+		for (int i = 0; i < get->nkeys; i++)
+			lookup.states[i].denied = *get->denied;
+	}
 	return lookup.states;
 }

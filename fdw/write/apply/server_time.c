@@ -59,7 +59,9 @@ concurrent_write_may_hide_put(const rc_action *action, const rc_netrow *net, con
 {
 	for (size_t i = 0; i < action->nmutations; i++)
 	{
-		for (size_t j = 0; j < action->mutations[i].ncells && action->mutations[i].kind == RC_PUT; j++)
+		if (action->mutations[i].kind != RC_PUT)
+			continue;
+		for (size_t j = 0; j < action->mutations[i].ncells; j++)
 		{
 			const rc_cell *put = &action->mutations[i].cells[j];
 			const rc_cell *old = rc_net_find_stored(stored, put->family, put->qualifier);
@@ -119,10 +121,14 @@ repeat_deletes_at_server_time(const rc_mutation *markers, const rc_condition *co
 		/* A NULL with a user-given timestamp removes only the cells up to that timestamp. */
 		if (marker->type == RC_CELL_DELETE_COLUMN && !timestamp_was_chosen_by_commit(net, marker))
 			continue;
-		if (marker->type == RC_CELL_DELETE_FAMILY ? !change_puts_into_family(net, marker->family) :
-			!condition_compares_cell(condition, marker))
+		if (marker->type != RC_CELL_DELETE_FAMILY)
+		{
+			if (!condition_compares_cell(condition, marker))
+				cells[again.ncells++] = *marker;
+		}
+		else if (!change_puts_into_family(net, marker->family))
 			cells[again.ncells++] = *marker;
-		else if (marker->type == RC_CELL_DELETE_FAMILY)
+		else
 		{
 			for (size_t j = 0; j < stored->ncells; j++)
 			{
@@ -154,10 +160,12 @@ htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, con
 	memcpy(all, action->mutations, sizeof(rc_mutation) * n);
 	for (size_t i = 0; i < action->nmutations; i++)
 	{
-		if (all[i].kind == RC_PUT && !repeats_puts)
+		if (all[i].kind != RC_PUT)
+			all[n] = repeat_deletes_at_server_time(&all[i], &action->condition, net, stored);
+		else if (repeats_puts)
+			all[n] = repeat_puts_at_server_time(&all[i], net);
+		else
 			continue;
-		all[n] = all[i].kind == RC_PUT ? repeat_puts_at_server_time(&all[i], net) :
-			repeat_deletes_at_server_time(&all[i], &action->condition, net, stored);
 		n += all[n].ncells > 0;
 	}
 	action->resend = action->resend && n == action->nmutations;
