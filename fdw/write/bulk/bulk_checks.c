@@ -206,11 +206,14 @@ check_family_allows_bulk_load(HtableConnection *connection, const HtablePendingB
 							  const rc_family_desc *family)
 {
 	const char *scope = family_attribute_value(family, "REPLICATION_SCOPE");
-	const char *what = family->is_mob ? "keeps long values in MOB files" :
-		family_attribute_value(family, "ENCRYPTION")[0] != '\0' ? "is encrypted" :
-		pg_strcasecmp(family_attribute_value(family, "NEW_VERSION_BEHAVIOR"), "true") == 0 ?
-		"has NEW_VERSION_BEHAVIOR, which depends on the order of writes" : NULL;
+	const char *what = NULL;
 
+	if (family->is_mob)
+		what = "keeps long values in MOB files";
+	else if (family_attribute_value(family, "ENCRYPTION")[0] != '\0')
+		what = "is encrypted";
+	else if (pg_strcasecmp(family_attribute_value(family, "NEW_VERSION_BEHAVIOR"), "true") == 0)
+		what = "has NEW_VERSION_BEHAVIOR, which depends on the order of writes";
 	if (what != NULL)
 		htable_bulk_refuse_load(load->table_name,
 								psprintf("Column family \"%s\" %s.", bytes_to_message_text(family->name), what), NULL);
@@ -227,8 +230,8 @@ htable_bulk_describe_checked_table(HtableConnection *connection, const HtablePen
 	if (desc == NULL)
 		htable_raise(connection, load->table_name, &err);
 	htable_bulk_check_table(connection, load->table_name, desc);
-	foreach_ptr(rc_bytes, bytes, load->families)
-		check_family_allows_bulk_load(connection, load, htable_bulk_family_descriptor(desc, *bytes));
+	foreach_ptr(rc_bytes, name, load->families)
+		check_family_allows_bulk_load(connection, load, htable_bulk_family_descriptor(desc, *name));
 	return desc;
 }
 

@@ -69,7 +69,8 @@ open_load_connections(HtablePendingBulkLoad *load, bool is_trial)
 	staging->connection = htable_session_acquire(load->serverid, load->userid);
 	htable_session_hold(staging->connection);
 	staging->storage = htable_open_file_storage(htable_bulk_storage_server_oid(staging->connection), load->userid);
-	staging->desc = is_trial ? NULL : htable_bulk_describe_checked_table(staging->connection, load);
+	if (!is_trial)
+		staging->desc = htable_bulk_describe_checked_table(staging->connection, load);
 	if (htable_write_observer != NULL && !is_trial)
 		staging->observer_state = htable_write_observer->begin(load->table_name, true);
 	htable_at_reset(CurrentMemoryContext, close_staged_files, staging);
@@ -184,7 +185,9 @@ journal_state_of_key_range(const rc_bulk_region_files *piece)
 {
 	if (piece->state == RC_BULK_LOADED)
 		return RC_JOURNAL_WRITTEN;
-	return piece->state == RC_BULK_SENT || piece->may_be_loaded ? RC_JOURNAL_UNKNOWN : RC_JOURNAL_NOT_WRITTEN;
+	if (piece->state == RC_BULK_SENT || piece->may_be_loaded)
+		return RC_JOURNAL_UNKNOWN;
+	return RC_JOURNAL_NOT_WRITTEN;
 }
 
 /*
@@ -200,12 +203,13 @@ record_range_states_in_journal(const HtableStagedLoad *staging, bool has_outcome
 	{
 		const rc_bulk_region_files *piece = htable_bulk_key_range_of_row(staging, keys[0]);
 		const rc_bulk_region_files *last = htable_bulk_key_range_of_row(staging, keys[1]);
+		rc_journal_progress progress = RC_JOURNAL_UNKNOWN;
 
 		while (piece < last && journal_state_of_key_range(piece) == journal_state_of_key_range(last))
 			piece++;
-		htable_journal_set_item_progress(staging->first_journal_item + i,
-										 has_outcomes && piece == last ? journal_state_of_key_range(last) :
-										 RC_JOURNAL_UNKNOWN);
+		if (has_outcomes && piece == last)
+			progress = journal_state_of_key_range(last);
+		htable_journal_set_item_progress(staging->first_journal_item + i, progress);
 	}
 }
 
@@ -239,7 +243,8 @@ have_servers_load_hfiles(HtableStagedLoad *staging)
 			htable_bulk_verify_against_table(staging, RC_BULK_LOADED);
 		if (count_key_ranges_in_state(staging, RC_BULK_RESTAGE) == 0)
 			return;
-		rounds = count_key_ranges_in_state(staging, RC_BULK_LOADED) > loaded ? 0 : rounds;
+		if (count_key_ranges_in_state(staging, RC_BULK_LOADED) > loaded)
+			rounds = 0;
 		loaded = Max(loaded, count_key_ranges_in_state(staging, RC_BULK_LOADED));
 		if (rounds >= MAX_LOAD_TRIES_WITHOUT_PROGRESS)
 			ereport(ERROR,
@@ -276,8 +281,15 @@ report_loaded_keys_to_observer(const HtableStagedLoad *staging)
 static const char *
 key_range_outcome_text(const rc_bulk_region_files *piece)
 {
-	return journal_state_of_key_range(piece) == RC_JOURNAL_WRITTEN ? "loaded" :
-		journal_state_of_key_range(piece) == RC_JOURNAL_UNKNOWN ? "unknown" : "not loaded";
+	switch (journal_state_of_key_range(piece))
+	{
+		case RC_JOURNAL_WRITTEN:
+			return "loaded";
+		case RC_JOURNAL_UNKNOWN:
+			return "unknown";
+		default:
+			return "not loaded";
+	}
 }
 
 static bool
@@ -310,13 +322,15 @@ describe_key_range_outcomes(StringInfo out, const HtableStagedLoad *staging)
 		touched |= strcmp(outcome, "not loaded") != 0;
 		if (ranges++ >= MAX_KEY_RANGES_IN_MESSAGE)
 			continue;
+		if (from > 0)
+			appendStringInfoChar(out, ',');
 		if (shows_keys)
-			appendStringInfo(out, "%s \"%s\" to \"%s\" %s", from > 0 ? "," : "",
+			appendStringInfo(out, " \"%s\" to \"%s\" %s",
 							 htable_show_bytes((const char *) pieces[from].first_row.data, pieces[from].first_row.len),
 							 htable_show_bytes((const char *) pieces[to - 1].last_row.data,
 											   pieces[to - 1].last_row.len), outcome);
 		else
-			appendStringInfo(out, "%s %d regions %s", from > 0 ? "," : "", to - from, outcome);
+			appendStringInfo(out, " %d regions %s", to - from, outcome);
 	}
 	if (ranges > MAX_KEY_RANGES_IN_MESSAGE)
 		appendStringInfo(out, ", and %d more ranges", ranges - MAX_KEY_RANGES_IN_MESSAGE);
@@ -333,13 +347,12 @@ journal_and_describe_failure(const BulkCommit *commit)
 {
 	bool		touched = false;
 	StringInfoData detail;
-	ListCell   *lc;
 
 	initStringInfo(&detail);
-	foreach(lc, commit->stagings)
+	foreach_ptr(const HtableStagedLoad, staging, commit->stagings)
 	{
-		record_range_states_in_journal(lfirst(lc), true);
-		touched |= describe_key_range_outcomes(&detail, lfirst(lc));
+		record_range_states_in_journal(staging, true);
+		touched |= describe_key_range_outcomes(&detail, staging);
 	}
 	return touched ? detail.data : NULL;
 }
@@ -362,12 +375,13 @@ remove_staged_files(BulkCommit *commit, int timeout_ms)
 	cleanup_began = GetCurrentTimestamp();
 	foreach_ptr(HtableStagedLoad, staging, commit->stagings)
 	{
-		const char *directory = staging->files != NULL ? rc_bulkload_directory(staging->files) : NULL;
+		const char *directory;
 		char		name[MAXPGPATH];
 		rc_error	err;
 
 		if (staging->files == NULL)
 			continue;
+		directory = rc_bulkload_directory(staging->files);
 		strlcpy(name, directory != NULL ? directory : "", sizeof(name));
 		if (rc_bulkload_clean(staging->files, timeout_ms, cleanup_is_canceled, &err) != RC_OK)
 		{
@@ -406,6 +420,8 @@ htable_bulk_clean_up_and_rethrow(void)
 	BulkCommit *commit = running;
 	ErrorData  *reason;
 	char	   *outcome;
+	const char *detail;
+	const char *hint;
 
 	if (commit == NULL)
 		PG_RE_THROW();
@@ -417,13 +433,15 @@ htable_bulk_clean_up_and_rethrow(void)
 	remove_staged_files(commit, CLEANUP_ON_ERROR_TIMEOUT_MS);
 	if (outcome == NULL)
 		ReThrowError(reason);
+	detail = reason->detail != NULL ? reason->detail : "";
+	hint = reason->hint != NULL ? reason->hint : "";
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 			 errmsg("the bulk load was written to HBase in part"),
 			 errdetail_internal("%sThe reason: %s%s%s", outcome, reason->message, reason->detail != NULL ? ". " : "",
-								reason->detail != NULL ? reason->detail : ""),
+								detail),
 			 errhint("What was loaded is not rolled back. Loading the same rows again is safe.%s%s",
-					 reason->hint != NULL ? " " : "", reason->hint != NULL ? reason->hint : "")));
+					 reason->hint != NULL ? " " : "", hint)));
 }
 
 /* ---- the steps ---- */
@@ -453,21 +471,25 @@ stage_hfiles_of_all_loads(List *loads, bool is_trial)
 {
 	static bool cleans_at_exit = false;
 	MemoryContext caller;
-	ListCell   *lc;
 
 	Assert(running == NULL);
 	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT",
 														 ALLOCSET_DEFAULT_SIZES));
 	running = palloc0(sizeof(BulkCommit));
 	running->context = CurrentMemoryContext;
-	foreach(lc, loads)
-		running->stagings = lappend(running->stagings, open_load_connections(lfirst(lc), is_trial));
+	foreach_ptr(HtablePendingBulkLoad, load, loads)
+		running->stagings = lappend(running->stagings, open_load_connections(load, is_trial));
 	/* Register the cleanup after the connections' exit callbacks, so that it runs before them. */
 	if (!cleans_at_exit)
 		before_shmem_exit(remove_staged_files_at_exit, (Datum) 0);
 	cleans_at_exit = true;
-	foreach(lc, running->stagings)
-		(is_trial ? upload_empty_test_file : write_and_verify_hfiles) (lfirst(lc));
+	foreach_ptr(HtableStagedLoad, staging, running->stagings)
+	{
+		if (is_trial)
+			upload_empty_test_file(staging);
+		else
+			write_and_verify_hfiles(staging);
+	}
 	MemoryContextSwitchTo(caller);
 }
 
@@ -492,12 +514,11 @@ void
 htable_bulk_clean_up_after_load(void)
 {
 	BulkCommit *commit = running;
-	ListCell   *lc;
 
 	running = NULL;
 	remove_staged_files(commit, FILE_CLEANUP_TIMEOUT_MS);
-	foreach(lc, commit->stagings)
-		htable_bulk_wait_for_server_clocks(lfirst(lc));
+	foreach_ptr(HtableStagedLoad, staging, commit->stagings)
+		htable_bulk_wait_for_server_clocks(staging);
 	MemoryContextDelete(commit->context);
 }
 

@@ -18,7 +18,9 @@ typedef struct ColumnChanges
 static inline int
 compare_family_and_qualifier(const HtableBulkChange *a, const HtableBulkChange *b)
 {
-	return a->family != b->family ? a->family - b->family : htable_bytes_compare(a->cell.qualifier, b->cell.qualifier);
+	if (a->family != b->family)
+		return a->family - b->family;
+	return htable_bytes_compare(a->cell.qualifier, b->cell.qualifier);
 }
 
 static inline int
@@ -48,7 +50,9 @@ compare_cells_newest_first(const void *x, const void *y)
 
 	if (a->cell.timestamp != b->cell.timestamp)
 		return a->cell.timestamp > b->cell.timestamp ? -1 : 1;
-	return a->cell.type != b->cell.type ? b->cell.type - a->cell.type : b->order - a->order;
+	if (a->cell.type != b->cell.type)
+		return b->cell.type - a->cell.type;
+	return b->order - a->order;
 }
 
 static bool
@@ -125,8 +129,11 @@ merge_changes_of_column(const HtablePendingBulkLoad *load, const ColumnChanges *
 				htable_bulk_refuse_load(load->table_name, "A row without a timestamp sets a column to NULL, "
 										"and a later row of that key writes it at an earlier time.",
 										"Give all rows a timestamp, or none.");
-			newest_put = type == RC_CELL_PUT && timestamp >= newest ? change : newest_put;
-			newest = type == RC_CELL_PUT ? Max(newest, timestamp) : newest;
+			if (type == RC_CELL_PUT && timestamp >= newest)
+			{
+				newest_put = change;
+				newest = timestamp;
+			}
 			append_cell(cells, change, type, timestamp);
 			if (type == HTABLE_BULK_NULL_WITH_TIMESTAMP && timestamp > 0)
 				append_cell(cells, change, RC_CELL_DELETE_COLUMN, timestamp - 1);
@@ -167,8 +174,12 @@ turn_nulls_into_delete_markers(const HtablePendingBulkLoad *load, HtableBulkChan
 											&cells[i].cell, put->cell.value);
 		}
 		if (cells[i].cell.type < RC_CELL_PUT && cells[i].order > first_put)
-			cells[i].cell.type = cells[i].cell.type == HTABLE_BULK_NULL_WITH_TIMESTAMP ?
-				RC_CELL_DELETE_COLUMN : RC_CELL_DELETE;
+		{
+			if (cells[i].cell.type == HTABLE_BULK_NULL_WITH_TIMESTAMP)
+				cells[i].cell.type = RC_CELL_DELETE_COLUMN;
+			else
+				cells[i].cell.type = RC_CELL_DELETE;
+		}
 	}
 	qsort(cells, n, sizeof(HtableBulkChange), compare_cells_newest_first);
 }

@@ -23,8 +23,8 @@ htable_bulk_scan_target_table(const HtableStagedLoad *staging, rc_read *read,
 	{
 		rc_column  *columns = palloc(list_length(families) * sizeof(rc_column));
 
-		foreach_ptr(rc_bytes, bytes, families)
-			columns[read->ncolumns++] = (rc_column) {*bytes,.any_qualifier = true};
+		foreach_ptr(rc_bytes, family, families)
+			columns[read->ncolumns++] = (rc_column) {*family,.any_qualifier = true};
 		qsort(columns, read->ncolumns, sizeof(rc_column), htable_bytes_order);
 		read->columns = columns;
 	}
@@ -72,12 +72,14 @@ htable_bulk_find_first_stored_row(const HtableStagedLoad *staging, rc_range rang
 bool
 htable_bulk_table_may_have_cells(const HtableStagedLoad *staging, int64 from, int64 to)
 {
-	rc_range	range = staging->npieces == 0 ? (rc_range) {.start_inclusive = true} :
-		(rc_range) {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
+	rc_range	range = {.start_inclusive = true};
 	rc_bytes	key;
 	rc_error	err;
-	rc_status	status = htable_bulk_find_first_stored_row(staging, range, from, to, &key, &err);
+	rc_status	status;
 
+	if (staging->npieces > 0)
+		range = (rc_range) {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
+	status = htable_bulk_find_first_stored_row(staging, range, from, to, &key, &err);
 	if (status == RC_ACCESS_DENIED && staging->npieces > 0)
 		htable_bulk_raise_unless_ok(staging, status, &err);
 	return status != RC_OK || key.len > 0;
@@ -103,18 +105,18 @@ backdating_is_visible(const HtableStagedLoad *staging)
 {
 	const HtablePendingBulkLoad *load = staging->load;
 
-	foreach_ptr(rc_bytes, bytes, load->families)
+	foreach_ptr(rc_bytes, name, load->families)
 	{
-		const rc_family_desc *family = htable_bulk_family_descriptor(staging->desc, *bytes);
+		const rc_family_desc *family = htable_bulk_family_descriptor(staging->desc, *name);
 
 		if (family->max_versions > 1 || family->keep_deleted != RC_KEEP_DELETED_FALSE)
 			return true;
 	}
 	/* The storage's server identifies the wrapper, since the transaction may have dropped the load's own. */
-	foreach_oid(oid,
+	foreach_oid(relid,
 				htable_foreign_tables_naming(htable_bulk_storage_server_oid(staging->connection), load->table_name))
 	{
-		if (htable_foreign_table_shows(oid, ":timestamp"))
+		if (htable_foreign_table_shows(relid, ":timestamp"))
 			return true;
 	}
 	return false;

@@ -57,7 +57,10 @@ fetch_next_record(HtableBulkSort *sort)
 	sort->done++;
 	if (unlikely(INTERRUPTS_PENDING_CONDITION()))
 		htable_bulk_check_interrupts();
-	sort->next_record = compat_tuplesort_next_datum(sort->sort, &record) ? (bytea *) DatumGetPointer(record) : NULL;
+	if (compat_tuplesort_next_datum(sort->sort, &record))
+		sort->next_record = (bytea *) DatumGetPointer(record);
+	else
+		sort->next_record = NULL;
 }
 
 HtableBulkSort *

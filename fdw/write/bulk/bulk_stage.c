@@ -158,20 +158,28 @@ can_omit_delete_markers(HFileWritingPass *stage, rc_bytes key, const HtableBulkC
 	return false;
 }
 
+/* Must the files of the current key range be finished before this row is written? */
+static inline bool
+key_range_ends_before(const HFileWritingPass *stage, rc_bytes key, const rc_bulk_region_files *restaged_piece)
+{
+	if (stage->size >= MAX_HFILE_BYTES_PER_KEY_RANGE || restaged_piece != stage->restaged_piece)
+		return true;
+	return stage->region_end.len > 0 && htable_bytes_compare(key, stage->region_end) >= 0;
+}
+
 static void
 write_row_to_hfiles(HFileWritingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
 	HtableStagedLoad *staging = stage->staging;
-	const rc_bulk_region_files *restaged_piece = staging->npieces > 0 ?
-		htable_bulk_key_range_of_row(staging, key) : NULL;
+	const rc_bulk_region_files *restaged_piece = NULL;
 	MemoryContext caller;
 	bool		omits;
 	rc_error	err;
 
 	Assert(htable_bytes_compare(htable_bytes_view(stage->last_row.data, stage->last_row.len), key) < 0);
-	if (stage->first_row.len > 0 &&
-		(stage->size >= MAX_HFILE_BYTES_PER_KEY_RANGE || restaged_piece != stage->restaged_piece ||
-		 (stage->region_end.len > 0 && htable_bytes_compare(key, stage->region_end) >= 0)))
+	if (staging->npieces > 0)
+		restaged_piece = htable_bulk_key_range_of_row(staging, key);
+	if (stage->first_row.len > 0 && key_range_ends_before(stage, key, restaged_piece))
 		finish_hfiles_of_key_range(stage);
 	if (stage->first_row.len == 0)
 		begin_hfiles_of_key_range(stage, key, restaged_piece);

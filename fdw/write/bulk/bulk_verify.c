@@ -54,8 +54,11 @@ compare_by_row_column_and_time(const void *x, const void *y)
 	const rc_cell *b = &((const ExpectedCell *) y)->cell;
 	int			cmp = htable_bytes_order(x, y);
 
-	cmp = cmp != 0 ? cmp : htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
-	return cmp != 0 ? cmp : (a->timestamp < b->timestamp) - (a->timestamp > b->timestamp);
+	if (cmp == 0)
+		cmp = htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
+	if (cmp == 0)
+		cmp = (a->timestamp < b->timestamp) - (a->timestamp > b->timestamp);
+	return cmp;
 }
 
 /*
@@ -77,12 +80,13 @@ check_stored_row_against_load(void *ctx, const rc_row *row)
 		};
 		const ExpectedCell *tied = bsearch(&found, batch->cells, batch->n, sizeof(ExpectedCell),
 										   compare_by_row_column_and_time);
-		const ExpectedCell *kept = tied != NULL && tied->cell.type == HTABLE_BULK_CELL_MUST_BE_NULL ? tied :
-			bsearch(&column, batch->cells, batch->n, sizeof(ExpectedCell), compare_by_row_column_and_time);
+		const ExpectedCell *kept = tied;
 		bool		is_newest = i == 0 ||
 			htable_name_compare(found.cell.family, found.cell.qualifier, row->cells[i - 1].family,
 								row->cells[i - 1].qualifier) != 0;
 
+		if (tied == NULL || tied->cell.type != HTABLE_BULK_CELL_MUST_BE_NULL)
+			kept = bsearch(&column, batch->cells, batch->n, sizeof(ExpectedCell), compare_by_row_column_and_time);
 		if (kept != NULL && (kept == tied || is_newest))
 			htable_bulk_check_value_is_null(load, kept->cell.family, &kept->cell, found.cell.value);
 		if (tied == NULL || tied == kept || (batch->is_loaded && rc_bytes_equal(tied->cell.value, found.cell.value)))
@@ -116,13 +120,19 @@ read_and_verify_cells(VerifyBatch *batch, const ExpectedCell *cells, int n)
 
 	for (int i = 0; i < n; i++)
 	{
-		bool		any_time = cells[i].cell.timestamp == RC_TIMESTAMP_LATEST;
+		int64		from = 0;
+		int64		to = PG_INT64_MAX;
 
+		if (cells[i].cell.timestamp != RC_TIMESTAMP_LATEST)
+		{
+			from = (int64) cells[i].cell.timestamp;
+			to = from + 1;
+		}
 		if (i == 0 || !rc_bytes_equal(cells[i - 1].key, cells[i].key))
 			ranges[read.nranges++] = (rc_range) {cells[i].key, cells[i].key, true, true};
 		columns[i] = (rc_column) {cells[i].cell.family, cells[i].cell.qualifier};
-		read.time_from = Min(read.time_from, any_time ? 0 : (int64) cells[i].cell.timestamp);
-		read.time_to = Max(read.time_to, any_time ? PG_INT64_MAX : (int64) cells[i].cell.timestamp + 1);
+		read.time_from = Min(read.time_from, from);
+		read.time_to = Max(read.time_to, to);
 	}
 	qsort(columns, n, sizeof(rc_column), htable_column_order);
 	read.ncolumns = qunique(columns, n, sizeof(rc_column), htable_column_order);
@@ -155,8 +165,13 @@ queue_row_for_verification(VerifyBatch *batch, rc_bytes key, const HtableBulkCha
 	key = htable_bytes_copy(key);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
 	{
-		if (batch->is_loaded ? cell->cell.type != RC_CELL_PUT || cell->cell.timestamp == batch->staging->now :
-			cell->cell.type >= RC_CELL_PUT)
+		bool		needs_comparison;
+
+		if (batch->is_loaded)
+			needs_comparison = cell->cell.type == RC_CELL_PUT && cell->cell.timestamp != batch->staging->now;
+		else
+			needs_comparison = cell->cell.type < RC_CELL_PUT;
+		if (!needs_comparison)
 			continue;
 		batch->cells[batch->n].key = key;
 		batch->cells[batch->n++].cell = (rc_cell) {
