@@ -35,8 +35,11 @@ htable_commit_hold_interrupts(void)
 	Assert(!holds_interrupts);
 	if (wake_timer == MAX_TIMEOUTS)
 		wake_timer = RegisterTimeout(USER_TIMEOUT, wake_to_check_for_cancel);
-	statement_left_ms = !get_timeout_active(STATEMENT_TIMEOUT) ? -1 :
-		TimestampDifferenceMilliseconds(GetCurrentTimestamp(), get_timeout_finish_time(STATEMENT_TIMEOUT));
+	if (get_timeout_active(STATEMENT_TIMEOUT))
+		statement_left_ms = TimestampDifferenceMilliseconds(GetCurrentTimestamp(),
+															get_timeout_finish_time(STATEMENT_TIMEOUT));
+	else
+		statement_left_ms = -1;
 	disable_timeout(STATEMENT_TIMEOUT, true);
 	compat_disable_transaction_timeout();
 	htable_session_renew_deadlines();

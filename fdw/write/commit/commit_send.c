@@ -70,9 +70,11 @@ errhint_for_partial_write(const HtableCommit *commit, const ErrorData *reason)
 	const HtableApply *first = ((HtableCommitPart *) linitial(commit->shared))->apply;
 	bool		is_conflict = reason->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE;
 	bool		endpoint_would_help = list_length(commit->shared) == 1 && !htable_sender_may_join(first->sender);
-	const char *what_stays = commit->exclusive == NIL ? "What was written is not rolled back." :
-		"Exclusive tables are rolled back, but not what was written.";
+	const char *what_stays = "What was written is not rolled back.";
+	const char *endpoint_hint = "";
 
+	if (commit->exclusive != NIL)
+		what_stays = "Exclusive tables are rolled back, but not what was written.";
 	if (commit->journal.form == HTABLE_JOURNAL_RANGES)
 		return errhint("%s SELECT * FROM htable_last_commit() ends with the batch that has failed. "
 					   "The view htable_incomplete_commits keeps the key ranges that were written.", what_stays);
@@ -80,11 +82,12 @@ errhint_for_partial_write(const HtableCommit *commit, const ErrorData *reason)
 		return errhint("%s SELECT * FROM htable_last_commit() shows each row. "
 					   "The view htable_incomplete_commits keeps the transaction for htable_commit_finish().",
 					   what_stays);
+	if (endpoint_would_help)
+		endpoint_hint = " After htable_set_endpoint() with 'multirow', the rows of a region are "
+			"written together or not at all.";
 	return errhint("%s For the entry in the view htable_incomplete_commits, "
 				   "htable_commit_finish() writes the other rows, and returns those that have changed. "
-				   "Repeat the change of these alone.%s", what_stays,
-				   endpoint_would_help ? " After htable_set_endpoint() with 'multirow', the rows of a region are "
-				   "written together or not at all." : "");
+				   "Repeat the change of these alone.%s", what_stays, endpoint_hint);
 }
 
 /* If any row has or may have been written, replaces the current error by 40003, with the original as its detail. */
@@ -96,12 +99,11 @@ raise_if_partly_written(const Sending *sending)
 		sending->count[HTABLE_ROW_SENT_AGAIN] + sending->count[HTABLE_ROW_REFUSED_AGAIN];
 	int64		written = sending->written + sending->count[HTABLE_ROW_WRITTEN];
 	ErrorData  *reason;
-	ListCell   *lc;
 
 	if (written + unknown == 0)
 		return;
-	foreach(lc, commit->shared)
-		stamp_written_rows(lfirst(lc));
+	foreach_ptr(HtableCommitPart, part, commit->shared)
+		stamp_written_rows(part);
 	MemoryContextSwitchTo(commit->context);
 	reason = CopyErrorData();
 	FlushErrorState();
@@ -198,12 +200,11 @@ static void
 send_batch(Sending *sending)
 {
 	HtableCommit *commit = sending->commit;
-	ListCell   *lc;
 
 	htable_journal_set_batch_progress(&commit->journal, commit->parts, false);
 	htable_journal_save_current_entry();
-	foreach(lc, commit->shared)
-		send_part(commit, lfirst(lc));
+	foreach_ptr(HtableCommitPart, part, commit->shared)
+		send_part(commit, part);
 	foreach_ptr(const HtableCommitPart, part, commit->shared)
 	{
 		htable_commit_report_add(part->apply, part->rows, false);

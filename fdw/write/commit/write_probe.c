@@ -166,9 +166,9 @@ add_probe_of_kind(List *probes, const HtableApply *apply, const KindOfWrite *kin
 								Max(cell->value.len, SMALL_VALUE_BYTES), (int) cell->family.len, cell->family.data);
 	WriteProbe *probe;
 
-	foreach_ptr(WriteProbe, item, probes)
+	foreach_ptr(WriteProbe, existing, probes)
 	{
-		if (item->apply == apply && strcmp(item->acceptance, name) == 0)
+		if (existing->apply == apply && strcmp(existing->acceptance, name) == 0)
 			return probes;
 	}
 	probe = palloc_object(WriteProbe);
@@ -244,7 +244,9 @@ htable_add_probes_of_table(List *probes, const HtableApply *apply, const List *r
 void
 htable_start_probes(const List *probes, int first)
 {
-	for (int i = first; i < Min(list_length(probes), first + MAX_PROBES_IN_FLIGHT) && htable_enable_commit_overlap; i++)
+	if (!htable_enable_commit_overlap)
+		return;
+	for (int i = first; i < Min(list_length(probes), first + MAX_PROBES_IN_FLIGHT); i++)
 		send_probe(list_nth(probes, i));
 }
 
