@@ -48,7 +48,8 @@ find_indexed_table(HtableConnection *connection, const HtablePending *pending)
 	for (int i = 0; htable_pending_writer_row_delta(pending, i, &writer, &(double) {0}); i++)
 	{
 		has_writes |= OidIsValid(writer);
-		indexed = htable_has_own_indexes(writer, table_name) ? writer : indexed;
+		if (htable_has_own_indexes(writer, table_name))
+			indexed = writer;
 	}
 	if (!has_writes)
 		return InvalidOid;
@@ -177,10 +178,11 @@ await_removals(HtableIndexSet *set)
 void
 htable_indexes_remove_obsolete(void)
 {
-	ListCell   *lc;
-
-	foreach(lc, htable_enable_commit_overlap ? xact.sets : NIL)
-		start_removals(lfirst(lc));
+	if (htable_enable_commit_overlap)
+	{
+		foreach_ptr(HtableIndexSet, set, xact.sets)
+			start_removals(set);
+	}
 	foreach_ptr(HtableIndexSet, set, xact.sets)
 	{
 		if (!htable_enable_commit_overlap)
@@ -295,12 +297,15 @@ htable_indexes_at_xact_end(bool committed)
 {
 	if (likely(xact.context == NULL))
 		return;
-	foreach_ptr(HtableIndexSet, set, committed ? xact.sets : NIL)
+	if (committed)
 	{
-		htable_foreach_index(each, set)
+		foreach_ptr(HtableIndexSet, set, xact.sets)
 		{
-			if (each->obsolete != NULL)
-				htable_temp_close(each->obsolete);
+			htable_foreach_index(each, set)
+			{
+				if (each->obsolete != NULL)
+					htable_temp_close(each->obsolete);
+			}
 		}
 	}
 	MemoryContextDelete(xact.context);

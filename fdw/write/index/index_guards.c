@@ -105,13 +105,13 @@ void
 htable_refuse_other_indexes(HtableConnection *connection, const char *table_name, Oid writer)
 {
 	Oid			other = htable_table_with_other_index(connection, table_name, writer);
+	const char *reason = "The transaction writes its HBase table in another way.";
 
-	if (OidIsValid(other))
-		htable_refuse_bypass_of_indexes(other, !OidIsValid(writer) ?
-										"The transaction writes its HBase table in another way." :
-										psprintf("Foreign table \"%s\" writes the same HBase table.",
-												 get_rel_name(writer)),
-										"Write through the indexed table, or drop its indexes.");
+	if (!OidIsValid(other))
+		return;
+	if (OidIsValid(writer))
+		reason = psprintf("Foreign table \"%s\" writes the same HBase table.", get_rel_name(writer));
+	htable_refuse_bypass_of_indexes(other, reason, "Write through the indexed table, or drop its indexes.");
 }
 
 bool
@@ -141,9 +141,11 @@ htable_has_own_indexes(Oid relid, const char *table_name)
 bool
 htable_is_writable(Oid relid)
 {
-	const HtableTableOptions *options = htable_has_relation(relid) ? htable_table_options(relid) : NULL;
+	const HtableTableOptions *options;
 
-	return options != NULL && options->updatable && options->can->writes && options->as_of == NULL && !options->raw;
+	if (!htable_has_relation(relid) || (options = htable_table_options(relid)) == NULL)
+		return false;
+	return options->updatable && options->can->writes && options->as_of == NULL && !options->raw;
 }
 
 static void
@@ -162,12 +164,19 @@ htable_exclude_other_writers(Oid relid, const char *table_name, bool are_locked)
 
 	foreach_oid(other, htable_foreign_tables_naming(serverid, table_name))
 	{
-		HtableClusterMatch match = other == relid || !htable_is_writable(other) ? HTABLE_OTHER_CLUSTER :
-			htable_compare_servers(serverid, GetForeignServerIdByRelId(other));
+		HtableClusterMatch match;
+		bool		is_refused;
 
+		if (other == relid || !htable_is_writable(other))
+			continue;
+		match = htable_compare_servers(serverid, GetForeignServerIdByRelId(other));
 		if (match == HTABLE_OTHER_CLUSTER)
 			continue;
-		if (are_locked ? !htable_holds_lock(other, ShareLock) : match == HTABLE_SAME_ADDRESS)
+		if (are_locked)
+			is_refused = !htable_holds_lock(other, ShareLock);
+		else
+			is_refused = match == HTABLE_SAME_ADDRESS;
+		if (is_refused)
 			refuse_writer(relid, other);
 		LockRelationOid(other, ShareLock);
 	}

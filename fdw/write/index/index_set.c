@@ -24,11 +24,10 @@ without_indexed_domains(HtableMapping *table, List *definitions)
 	bool		has_domain = false;
 	HtableMapping *plain;
 	Relation	rel;
-	ListCell   *definition;
 
-	foreach(definition, definitions)
+	foreach_ptr(HtableIndexDefinition, definition, definitions)
 	{
-		foreach_ptr(HtableColumn, column, htable_indexed_columns(table, lfirst(definition)))
+		foreach_ptr(HtableColumn, column, htable_indexed_columns(table, definition))
 			has_domain |= get_typtype(column->typid) == TYPTYPE_DOMAIN;
 	}
 	if (!has_domain)
@@ -83,7 +82,9 @@ htable_index_set_of_table(HtableConnection *connection, Oid relid)
 		return NULL;
 	table = htable_mapping_make(relid);
 	relation_close(rel, NoLock);
-	return table->own_indexes != NIL ? htable_index_set_open(connection, table, table->own_indexes) : NULL;
+	if (table->own_indexes == NIL)
+		return NULL;
+	return htable_index_set_open(connection, table, table->own_indexes);
 }
 
 const char *
@@ -91,7 +92,9 @@ htable_index_table_creator(HtableConnection *connection, const char *name)
 {
 	const char *creator = htable_family_attribute(connection, name, HTABLE_INDEX_ATTRIBUTE, true);
 
-	return creator != NULL && creator[0] != '\0' ? creator : NULL;
+	if (creator == NULL || creator[0] == '\0')
+		return NULL;
+	return creator;
 }
 
 /* ---- indexed cells ---- */
@@ -130,7 +133,9 @@ htable_indexed_cells(const HtableIndexSet *set, const rc_row *row)
 	{
 		if (copy == NULL && htable_mapping_reads_family(set->table, cell->family))
 			copy = palloc0_object(rc_row);
-		foreach_ptr(const HtableColumn, column, indexed.ncells < list_length(set->cells) ? set->cells : NIL)
+		if (indexed.ncells >= list_length(set->cells))
+			continue;
+		foreach_ptr(const HtableColumn, column, set->cells)
 		{
 			if (rc_bytes_equal(cell->qualifier, column->qualifier) && rc_bytes_equal(cell->family, column->family))
 			{
@@ -179,11 +184,14 @@ htable_read_indexed_cells(const HtableIndexSet *set, const rc_bytes *keys, int n
 static void
 raise_bad_entry(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key, const HtableBadValue *bad)
 {
+	bool		leading_columns_may_be_too_long = bad->sqlerrcode == ERRCODE_PROGRAM_LIMIT_EXCEEDED &&
+		index->definition->leading != NIL;
+
 	ereport(ERROR,
 			(errcode(bad->sqlerrcode), errmsg_internal("%s", bad->message),
 			 !htable_may_read_key(set->table) ? 0 :
 			 errdetail("The row has the key \"%s\".", htable_show_bytes((const char *) key.data, key.len)),
-			 bad->sqlerrcode != ERRCODE_PROGRAM_LIMIT_EXCEEDED || index->definition->leading == NIL ? 0 :
+			 !leading_columns_may_be_too_long ? 0 :
 			 errhint("Its entries begin with the columns of its WHERE clause. To leave them out, create it again "
 					 "with \"htable_fdw.enable_leading_columns\" off.")));
 }
@@ -226,18 +234,27 @@ htable_entry_of_row(const HtableIndexSet *set, const HtableIndex *index, rc_byte
 	if (net != NULL && rc_netrow_has_any_family(&net->emptied))
 		stored = NULL;
 	exists = stored != NULL;
-	for (size_t i = 0; net != NULL && i < net->ncells && !exists; i++)
-		exists = net->cells[i].value.data != NULL;
+	if (net != NULL)
+	{
+		for (size_t i = 0; i < net->ncells && !exists; i++)
+			exists = net->cells[i].value.data != NULL;
+	}
 	if (!exists)
 		return (HtableIndexEntry) {0};
 	for (int i = 0; i < list_length(index->columns); i++)
 	{
 		const HtableColumn *column = list_nth(index->columns, i);
 		const rc_net_cell *written = net != NULL ? rc_net_find_cell(net, column->family, column->qualifier) : NULL;
-		const rc_cell *cell = written == NULL ? rc_net_find_stored(stored, column->family, column->qualifier) : NULL;
+		const rc_cell *cell;
 
-		cells[i] = written != NULL ? written->value : cell == NULL ? (rc_bytes) {0} :
-			cell->value.len > 0 ? cell->value : htable_text_bytes("");
+		if (written != NULL)
+			cells[i] = written->value;
+		else if ((cell = rc_net_find_stored(stored, column->family, column->qualifier)) == NULL)
+			cells[i] = (rc_bytes) {0};
+		else if (cell->value.len > 0)
+			cells[i] = cell->value;
+		else
+			cells[i] = htable_text_bytes("");
 	}
 	return entry_of_cells(set, index, key, cells, must_exist);
 }
@@ -250,11 +267,16 @@ find_known_cells(const HtableIndex *index, const rc_netrow *net, rc_bytes *cells
 	{
 		const HtableColumn *column = list_nth(index->columns, i);
 		const rc_net_cell *written = rc_net_find_cell(net, column->family, column->qualifier);
-		const rc_net_compared *read = written == NULL ? htable_find_compared_cell(net, column) : NULL;
+		const rc_net_compared *read;
 
-		if (written == NULL && read == NULL && column->kind != HTABLE_COLUMN_KEY)
+		if (written != NULL)
+			cells[i] = written->value;
+		else if ((read = htable_find_compared_cell(net, column)) != NULL)
+			cells[i] = read->value;
+		else if (column->kind == HTABLE_COLUMN_KEY)
+			cells[i] = (rc_bytes) {0};
+		else
 			return false;
-		cells[i] = written != NULL ? written->value : read != NULL ? read->value : (rc_bytes) {0};
 	}
 	return true;
 }
@@ -279,8 +301,9 @@ htable_entry_before_change(const HtableIndexSet *set, const HtableIndex *index, 
 {
 	rc_bytes	cells[INDEX_MAX_KEYS];
 
-	return find_known_cells(index, &(rc_netrow) {.compared = net->compared,.ncompared = net->ncompared}, cells) ?
-		entry_of_cells(set, index, key, cells, false) : (HtableIndexEntry) {0};
+	if (!find_known_cells(index, &(rc_netrow) {.compared = net->compared,.ncompared = net->ncompared}, cells))
+		return (HtableIndexEntry) {0};
+	return entry_of_cells(set, index, key, cells, false);
 }
 
 /* The values pass through the columns' encodings, which may round them. */
@@ -407,16 +430,19 @@ htable_entries_flush(HtableMaintainedIndex *to, rc_error *err)
 void
 htable_raise_index_error(const HtableIndexSet *set, const HtableIndex *index, const rc_error *err)
 {
-	bool		is_denied = err->status == RC_ACCESS_DENIED;
-
 	if (!htable_status_means_index_unreadable(err->status))
 		htable_raise(set->connection, index->entries->table_name, err);
+	if (err->status == RC_ACCESS_DENIED)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot maintain index \"%s\" of foreign table \"%s\"", index->name, set->table->relname),
+				 errdetail("HBase denies access to its table \"%s\".", htable_host_text(index->entries->table_name)),
+				 errhint("In HBase, grant RW on that table or on its namespace.")));
 	ereport(ERROR,
-			(errcode(is_denied ? ERRCODE_INSUFFICIENT_PRIVILEGE : ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot maintain index \"%s\" of foreign table \"%s\"", index->name, set->table->relname),
-			 errdetail(is_denied ? "HBase denies access to its table \"%s\"." :
-					   "Its HBase table \"%s\" is missing or disabled.", htable_host_text(index->entries->table_name)),
-			 errhint(is_denied ? "In HBase, grant RW on that table or on its namespace." : HTABLE_REINDEX_HINT)));
+			 errdetail("Its HBase table \"%s\" is missing or disabled.", htable_host_text(index->entries->table_name)),
+			 errhint(HTABLE_REINDEX_HINT)));
 }
 
 void

@@ -14,7 +14,9 @@
 const HtableFamily *
 htable_expiring_family(const HtableMapping *table, const HtableFamilies *families)
 {
-	for (int i = 0; families != NULL && i < families->n; i++)
+	if (families == NULL)
+		return NULL;
+	for (int i = 0; i < families->n; i++)
 	{
 		const HtableFamily *family = &families->families[i];
 
@@ -29,9 +31,10 @@ htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *famili
 {
 	const HtableFamily *family = htable_expiring_family(table, families);
 
-	return family == NULL ? NULL :
-		psprintf("Column family \"%s\" has a TTL, so its cells would expire without their entries.",
-				 htable_show_bytes((const char *) family->name.data, family->name.len));
+	if (family == NULL)
+		return NULL;
+	return psprintf("Column family \"%s\" has a TTL, so its cells would expire without their entries.",
+					htable_show_bytes((const char *) family->name.data, family->name.len));
 }
 
 static void
@@ -84,18 +87,19 @@ static bool
 may_complete_value(const HtableIndexSet *set, const HtableIndex *index, rc_bytes key, const rc_netrow *net)
 {
 	bool		has_value = false;
-	ListCell   *lc;
 
-	foreach(lc, index->columns)
+	foreach_ptr(const HtableColumn, column, index->columns)
 	{
-		const HtableColumn *column = lfirst(lc);
 		const rc_net_cell *cell = rc_net_find_cell(net, column->family, column->qualifier);
-		rc_bytes	value = cell != NULL ? cell->value : (rc_bytes) {0};
+		rc_bytes	value;
 
-		if (cell != NULL && foreach_current_index(lc) < index->nplain &&
-			htable_take_value_of_column(column, &value) && value.data == NULL)
+		if (cell == NULL)
+			continue;
+		value = cell->value;
+		if (foreach_current_index(column) < index->nplain && htable_take_value_of_column(column, &value) &&
+			value.data == NULL)
 			return false;
-		has_value |= cell != NULL;
+		has_value = true;
 	}
 	return has_value || (index->computed != NULL && !htable_entry_of_row(set, index, key, NULL, net, false).has_null);
 }

@@ -34,15 +34,18 @@ void
 htable_raise_duplicate_value(const HtableIndexSet *set, const HtableIndex *index, rc_bytes value, bool in_build)
 {
 	HtableMapping shown;
+	const char *key = NULL;
 
 	htable_conflict_of_duplicate(set->table, index->entries->table_name, value);
 	shown = htable_own_index_elements(index, set->table, &value);
+	if (htable_may_read_key(&shown))
+		key = htable_key_show(&shown, value);
 	ereport(ERROR,
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
 			 errmsg(in_build ? "could not create unique index \"%s\"" :
 					"duplicate key value violates unique constraint \"%s\"", index->name),
-			 !htable_may_read_key(&shown) ? 0 :
-			 errdetail(in_build ? "Key %s is duplicated." : "Key %s already exists.", htable_key_show(&shown, value)),
+			 key != NULL && in_build ? errdetail("Key %s is duplicated.", key) : 0,
+			 key != NULL && !in_build ? errdetail("Key %s already exists.", key) : 0,
 			 err_generic_string(PG_DIAG_SCHEMA_NAME, get_namespace_name(get_rel_namespace(shown.relid))),
 			 err_generic_string(PG_DIAG_TABLE_NAME, set->table->relname),
 			 err_generic_string(PG_DIAG_CONSTRAINT_NAME, index->name)));
@@ -118,7 +121,9 @@ unwritten_change(const HtableIndexSet *set, rc_bytes key)
 
 	if (late != NULL)
 		return (const rc_netrow *) DatumGetPointer(late->value);
-	return pending != NULL && htable_get_net_change_of_row(pending, key, HTABLE_NEWEST, net) ? net : NULL;
+	if (pending == NULL || !htable_get_net_change_of_row(pending, key, HTABLE_NEWEST, net))
+		return NULL;
+	return net;
 }
 
 /* Sets *duplicate, unless it is set already, if another row has the entry's value. */
@@ -183,7 +188,9 @@ htable_unique_enqueue(HtableIndexSet *set, HtableMaintainedIndex *in, const Htab
 static HtableKeyEntry *
 find_reserved_value(const HtableMaintainedIndex *in, const HtableIndexEntry *entry)
 {
-	return in->holders != NULL && must_be_unique(in, entry) ? keymap_lookup(in->holders, entry->value) : NULL;
+	if (in->holders == NULL || !must_be_unique(in, entry))
+		return NULL;
+	return keymap_lookup(in->holders, entry->value);
 }
 
 static bool
@@ -225,10 +232,15 @@ htable_lock_withdrawn_values(HtableIndexSet *set, rc_bytes key, const rc_netrow 
 		const HtableIndex *index = each->index;
 		HtableIndexEntry old;
 		HtableIndexEntry new;
+		bool		keeps_entry;
 
-		if (index->definition->is_unique && htable_change_may_write_columns(index->columns, net, true) &&
-			htable_entry_after_change(set, index, key, earlier, false, &old) && must_be_unique(each, &old) &&
-			!(htable_entry_after_change(set, index, key, net, false, &new) && rc_bytes_equal(old.key, new.key)))
+		if (!index->definition->is_unique || !htable_change_may_write_columns(index->columns, net, true))
+			continue;
+		/* Only a value that the earlier change has written can be withdrawn. */
+		if (!htable_entry_after_change(set, index, key, earlier, false, &old) || !must_be_unique(each, &old))
+			continue;
+		keeps_entry = htable_entry_after_change(set, index, key, net, false, &new) && rc_bytes_equal(old.key, new.key);
+		if (!keeps_entry)
 			lock_withdrawn_value(set, index, old.value);
 	}
 	MemoryContextReset(MemoryContextSwitchTo(caller));
@@ -317,7 +329,9 @@ htable_unique_end_reservation(HtableIndexSet *set)
 static HtableIndexEntry
 entry_in_arbiter(const HtableIndexSet *set, const HtableMaintainedIndex *in, TupleTableSlot *slot)
 {
-	return in->is_arbiter ? htable_entry_of_slot(set, in->index, slot) : (HtableIndexEntry) {0};
+	if (!in->is_arbiter)
+		return (HtableIndexEntry) {0};
+	return htable_entry_of_slot(set, in->index, slot);
 }
 
 /* Reserves a slot's values without waiting.  Returns false and sets *busy if another session has locked one. */
@@ -383,10 +397,13 @@ htable_unique_holder(HtableIndexSet *set, TupleTableSlot *slot)
 {
 	htable_foreach_index(each, set)
 	{
-		HtableIndexEntry entry = each->holders != NULL ? htable_entry_of_slot(set, each->index, slot) :
-			(HtableIndexEntry) {0};
-		const HtableKeyEntry *value = find_reserved_value(each, &entry);
+		HtableIndexEntry entry;
+		const HtableKeyEntry *value;
 
+		if (each->holders == NULL)
+			continue;
+		entry = htable_entry_of_slot(set, each->index, slot);
+		value = find_reserved_value(each, &entry);
 		if (value != NULL && value->value != 0)
 			return (const rc_bytes *) DatumGetPointer(value->value);
 	}

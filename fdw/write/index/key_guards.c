@@ -50,8 +50,10 @@ read_triggers(Oid relid, const char *prefix, Snapshot snapshot)
 	ScanKeyInit(&keys[0], Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
 	ScanKeyInit(&keys[1], Anum_pg_trigger_tgname, BTGreaterEqualStrategyNumber, F_NAMEGE, NameGetDatum(&bounds[0]));
 	ScanKeyInit(&keys[2], Anum_pg_trigger_tgname, BTLessStrategyNumber, F_NAMELT, NameGetDatum(&bounds[1]));
-	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, snapshot, OidIsValid(relid) ? 3 : 2,
-							  OidIsValid(relid) ? keys : keys + 1);
+	if (OidIsValid(relid))
+		scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, snapshot, 3, keys);
+	else
+		scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, snapshot, 2, keys + 1);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
 		if (htable_is_key_trigger(NameStr(((Form_pg_trigger) GETSTRUCT(tuple))->tgname)) &&
@@ -119,9 +121,13 @@ has_keys(Oid relid, bool only_referenced)
 	{
 		const char *from = psprintf("%.*s_from", HTABLE_KEY_ID_LENGTH, name);
 
-		if (htable_list_has_name(names, from) ? !only_referenced :
-			strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0 &&
-			(htable_fkey_has_referring_table(name) || read_triggers(InvalidOid, from, SnapshotAny) != NIL))
+		if (htable_list_has_name(names, from))
+		{
+			if (!only_referenced)
+				return true;
+		}
+		else if (strcmp(name + HTABLE_KEY_ID_LENGTH, "_to") == 0 &&
+				 (htable_fkey_has_referring_table(name) || read_triggers(InvalidOid, from, SnapshotAny) != NIL))
 			return true;
 	}
 	return false;
