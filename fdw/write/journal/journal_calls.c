@@ -52,24 +52,29 @@ item_table_name_datum(const rc_journal_item *item)
 static const char *
 why_commit_cannot_be_finished(const HtableIncompleteCommit *kept)
 {
+	if (kept->status == RC_JOURNAL_OTHER_VERSION)
+		return "The entry has the format of another release.";
 	if (kept->status != RC_JOURNAL_OK)
-		return kept->status == RC_JOURNAL_OTHER_VERSION ? "The entry has the format of another release." :
-			"The entry is damaged.";
+		return "The entry is damaged.";
 	if (kept->entry.database != MyDatabaseId)
 		return "Its database has been dropped.";
-	return kept->is_copy ? COPIED_DATA_DIRECTORY : NULL;
+	if (kept->is_copy)
+		return COPIED_DATA_DIRECTORY;
+	return NULL;
 }
 
 /* Is the entry that of a run of htable_in_batches which is neither complete nor given up?  Ignores row security. */
 static bool
 is_needed_by_run(const HtableIncompleteCommit *kept)
 {
-	Relation	runs = kept->entry.run != 0 && kept->entry.database == MyDatabaseId ?
-		htable_open_any_extension_table(HTABLE_BATCH_RUNS_TABLE, AccessShareLock) : NULL;
+	Relation	runs;
 	ScanKeyData id;
 	SysScanDesc scan;
 	bool		exists;
 
+	if (kept->entry.run == 0 || kept->entry.database != MyDatabaseId)
+		return false;
+	runs = htable_open_any_extension_table(HTABLE_BATCH_RUNS_TABLE, AccessShareLock);
 	if (runs == NULL)
 		return false;
 	ScanKeyInit(&id, 1, BTEqualStrategyNumber, F_INT8EQ, UInt64GetDatum(kept->entry.run));
@@ -125,10 +130,12 @@ emit_incomplete_commit(const ReturnSetInfo *result, const HtableIncompleteCommit
 		if (obstacle == NULL && htable_journal_item_is_key_range(&item))
 			obstacle = "The entry has key ranges in place of rows.";
 	}
-	values[2] = role != NULL ? CStringGetTextDatum(role) : 0;
+	if (role != NULL)
+		values[2] = CStringGetTextDatum(role);
 	values[3] = makeArrayResult(tables, CurrentMemoryContext);
 	nulls[4] = entry->time == 0 || (entry->xid != 0 && !entry->rolled_back);
-	values[5] = obstacle != NULL ? CStringGetTextDatum(obstacle) : 0;
+	if (obstacle != NULL)
+		values[5] = CStringGetTextDatum(obstacle);
 	nulls[5] = obstacle == NULL;
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
@@ -152,20 +159,33 @@ emit_redo_entry(const ReturnSetInfo *result, const HtableRedoEntry *entry)
 	const HtableRedoHead *head = &entry->head;
 	const HtableRedoSlot *slot = htable_redo_shared() != NULL ? htable_redo_find_slot(head->id) : NULL;
 	const char *role = GetUserNameFromId(head->role, true);
-	const char *obstacle = htable_redo_obstacle(head) != NULL ? htable_redo_obstacle(head) :
-		htable_redo_is_inherited(head) ? COPIED_DATA_DIRECTORY : NULL;
-	bool		nulls[6] = {[2] = role == NULL,[5] = obstacle == NULL};
+	const char *obstacle = htable_redo_obstacle(head);
+	bool		is_inherited = obstacle == NULL && htable_redo_is_inherited(head);
+	Datum		values[6] = {0};
+	bool		nulls[6] = {false};
 
-	if (!htable_session_may_see(head->role) || (slot != NULL ? !slot->is_abandoned : !htable_redo_is_unsent(head->id)))
+	if (!htable_session_may_see(head->role))
+		return;
+	if (slot != NULL && !slot->is_abandoned)
+		return;
+	if (slot == NULL && !htable_redo_is_unsent(head->id))
 		return;
 	/* With htable_fdw.read_only, no search may have found the entry. */
-	if (slot == NULL && obstacle != NULL && htable_redo_obstacle(head) == NULL && !RecoveryInProgress())
+	if (slot == NULL && is_inherited && !RecoveryInProgress())
 		htable_redo_record_inherited(head->id);
-	tuplestore_putvalues(result->setResult, result->setDesc, (Datum[]) {
-		Int64GetDatum(head->id), htable_instant_show(TIMESTAMPTZOID, head->time),
-		role != NULL ? CStringGetTextDatum(role) : 0, tables_of_redo_entry(entry), BoolGetDatum(false),
-		obstacle != NULL ? CStringGetTextDatum(obstacle) : 0
-	}, nulls);
+	if (is_inherited)
+		obstacle = COPIED_DATA_DIRECTORY;
+	values[0] = Int64GetDatum(head->id);
+	values[1] = htable_instant_show(TIMESTAMPTZOID, head->time);
+	nulls[2] = role == NULL;
+	if (role != NULL)
+		values[2] = CStringGetTextDatum(role);
+	values[3] = tables_of_redo_entry(entry);
+	values[4] = BoolGetDatum(false);
+	nulls[5] = obstacle == NULL;
+	if (obstacle != NULL)
+		values[5] = CStringGetTextDatum(obstacle);
+	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
 Datum
@@ -174,7 +194,6 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 	int64	   *ids;
 	int			n = htable_journal_list_incomplete(ERROR, &ids);
 	MemoryContext caller;
-	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);
 	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
@@ -188,8 +207,8 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 		MemoryContextReset(CurrentMemoryContext);
 		CHECK_FOR_INTERRUPTS();
 	}
-	foreach(lc, htable_redo_unsent(&(int64) {0}))
-		emit_redo_entry((ReturnSetInfo *) fcinfo->resultinfo, lfirst(lc));
+	foreach_ptr(const HtableRedoEntry, entry, htable_redo_unsent(&(int64) {0}))
+		emit_redo_entry((ReturnSetInfo *) fcinfo->resultinfo, entry);
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	return (Datum) 0;
 }
@@ -228,6 +247,25 @@ visible_columns_of_table(Oid relid)
 	};
 }
 
+static bool
+column_reveals_cell(const VisibleColumns *visibility, const HtableColumn *column, rc_bytes family, rc_bytes qualifier)
+{
+	/* A packed cell also has other elements, which may be unreadable or undeclared. */
+	if (column->element != 0 && (visibility->unreadable != NULL || !visibility->mapping->options->exclusive))
+		return false;
+	switch (column->kind)
+	{
+		case HTABLE_COLUMN_CELL:
+			return rc_bytes_equal(column->family, family) && rc_bytes_equal(column->qualifier, qualifier);
+		case HTABLE_COLUMN_MAP:
+			return rc_bytes_equal(column->family, family) && htable_map_has(column, qualifier);
+		case HTABLE_COLUMN_VALUE:
+			return visibility->unreadable == NULL && htable_mapping_reads_family(visibility->mapping, family);
+		default:
+			return false;
+	}
+}
+
 /*
  * May the role see this cell?  A change may have cells of other foreign tables, or cells that no table declares.
  * Several columns may share one cell.
@@ -237,19 +275,14 @@ may_see_cell(const VisibleColumns *visibility, rc_bytes family, rc_bytes qualifi
 {
 	const HtableMapping *mapping = visibility->mapping;
 
-	for (int i = 0; mapping != NULL && i < mapping->natts; i++)
+	if (mapping == NULL)
+		return superuser();
+	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
-		if (column == NULL || bms_is_member(i + 1, visibility->unreadable) ||
-			(column->element != 0 && (visibility->unreadable != NULL || !mapping->options->exclusive)))
-			continue;
-		if ((column->kind == HTABLE_COLUMN_CELL && rc_bytes_equal(column->family, family) &&
-			 rc_bytes_equal(column->qualifier, qualifier)) ||
-			(column->kind == HTABLE_COLUMN_MAP && rc_bytes_equal(column->family, family) &&
-			 htable_map_has(column, qualifier)) ||
-			(column->kind == HTABLE_COLUMN_VALUE && visibility->unreadable == NULL &&
-			 htable_mapping_reads_family(mapping, family)))
+		if (column != NULL && !bms_is_member(i + 1, visibility->unreadable) &&
+			column_reveals_cell(visibility, column, family, qualifier))
 			return true;
 	}
 	return superuser();
@@ -264,11 +297,17 @@ make_visible_cell_arrays(const VisibleColumns *visibility, const rc_netrow *net,
 
 	for (size_t i = 0; i < net->ncells + net->nversions; i++)
 	{
-		const rc_net_version *version = i < net->ncells ? NULL : &net->versions[i - net->ncells];
-		rc_net_cell cell = version == NULL ? net->cells[i] :
-			(rc_net_cell) {version->family, version->qualifier, version->value, version->timestamp};
+		rc_net_cell cell;
 		char	   *name;
 
+		if (i < net->ncells)
+			cell = net->cells[i];
+		else
+		{
+			const rc_net_version *version = &net->versions[i - net->ncells];
+
+			cell = (rc_net_cell) {version->family, version->qualifier, version->value, version->timestamp};
+		}
 		if (!may_see_cell(visibility, cell.family, cell.qualifier))
 			continue;
 		name = psprintf("%s:%s", htable_show_bytes((const char *) cell.family.data, cell.family.len),
@@ -282,20 +321,30 @@ make_visible_cell_arrays(const VisibleColumns *visibility, const rc_netrow *net,
 	arrays[1] = makeArrayResult(values, CurrentMemoryContext);
 }
 
+/* Returns the SQL command that has made the row's change, or has only locked the row. */
+static const char *
+command_of_journal_row(const HtableJournalRow *row)
+{
+	if (*row->progress == RC_JOURNAL_LOCKED && !rc_netrow_has_writes(&row->recorded))
+		return "SELECT";
+	if (row->operation == ACL_DELETE)
+		return "DELETE";
+	if (row->operation == ACL_UPDATE)
+		return "UPDATE";
+	return "INSERT";
+}
+
 static void
 emit_journal_row(const ReturnSetInfo *result, const VisibleColumns *visibility, const HtableJournalRow *row)
 {
 	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
 	bool		is_range = htable_journal_item_is_key_range(&row->item);
-	bool		is_only_locked = *row->progress == RC_JOURNAL_LOCKED && !rc_netrow_has_writes(&row->recorded);
-	AclMode		operation = row->operation;
 	Datum		values[9] = {
 		server != NULL ? CStringGetTextDatum(server->servername) : 0, item_table_name_datum(&row->item),
 		htable_bytes_datum(row->item.key),
 		CStringGetTextDatum(htable_journal_progress_name(row->outcome)), htable_bytes_datum(row->item.last_key),
 		BoolGetDatum(*row->progress == RC_JOURNAL_WRITTEN),
-		CStringGetTextDatum(is_only_locked ? "SELECT" : operation == ACL_DELETE ? "DELETE" :
-							operation == ACL_UPDATE ? "UPDATE" : "INSERT")
+		CStringGetTextDatum(command_of_journal_row(row))
 	};
 	bool		nulls[9] = {
 		server == NULL, false, !visibility->shows_key, false, !visibility->shows_key || !is_range,
@@ -340,13 +389,15 @@ row_of_action(const rc_journal_item *item, const rc_action *action, rc_journal_p
 	row->item.key = action->row;
 	row->item.last_key.len = 0;
 	row->operation = action->tag >> HTABLE_REDO_OPERATION_SHIFT;
-	for (const rc_mutation *each = action->mutations; each < action->mutations + action->nmutations; each++)
+	for (const rc_mutation *mutation = action->mutations; mutation < action->mutations + action->nmutations; mutation++)
 	{
-		for (const rc_cell *cell = each->cells; cell < each->cells + each->ncells; cell++)
+		for (const rc_cell *cell = mutation->cells; cell < mutation->cells + mutation->ncells; cell++)
 		{
-			rc_net_cell shown = {cell->family, cell->qualifier, each->kind == RC_PUT ? cell->value : (rc_bytes) {0}};
+			rc_net_cell shown = {cell->family, cell->qualifier};
 
-			if (each->kind == RC_PUT || cell->type == RC_CELL_DELETE_COLUMN)
+			if (mutation->kind == RC_PUT)
+				shown.value = cell->value;
+			if (mutation->kind == RC_PUT || cell->type == RC_CELL_DELETE_COLUMN)
 				appendBinaryStringInfo(cells, (const char *) &shown, sizeof(shown));
 		}
 	}
@@ -372,9 +423,13 @@ emit_redo_rows(FunctionCallInfo fcinfo, const HtableRedoEntry *entry)
 		for (rc_bytes items = htable_redo_read_piece(table, entry, piece); rc_journal_next_item(&items, &item);)
 		{
 			while (rc_redo_next_action(&item.change, space, &action))
-				rows = lappend(rows, row_of_action(&item, &action, is_unsent &&
-												   htable_redo_keys_include(&entry->keys, item.table, action.row) ?
-												   RC_JOURNAL_UNKNOWN : RC_JOURNAL_WRITTEN));
+			{
+				rc_journal_progress outcome = RC_JOURNAL_WRITTEN;
+
+				if (is_unsent && htable_redo_keys_include(&entry->keys, item.table, action.row))
+					outcome = RC_JOURNAL_UNKNOWN;
+				rows = lappend(rows, row_of_action(&item, &action, outcome));
+			}
 		}
 		emit_journal_rows(fcinfo, rows, false);
 		MemoryContextReset(CurrentMemoryContext);
@@ -431,24 +486,30 @@ read_entry_checking_privileges(int64 id, bool for_update)
 static List *
 journal_rows_or_raise(const HtableIncompleteCommit *kept)
 {
-	if (kept->status != RC_JOURNAL_OK || kept->entry.database != MyDatabaseId)
-		ereport(ERROR,
-				(errcode(kept->status == RC_JOURNAL_OK ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE :
-						 kept->status == RC_JOURNAL_OTHER_VERSION ? ERRCODE_FEATURE_NOT_SUPPORTED :
-						 ERRCODE_DATA_CORRUPTED),
-				 errmsg("cannot read incomplete commit %lld", (long long) kept->id),
-				 errdetail_internal("%s", why_commit_cannot_be_finished(kept))));
-	return htable_journal_parse_rows(kept);
+	int			sqlstate;
+
+	if (kept->status == RC_JOURNAL_OTHER_VERSION)
+		sqlstate = ERRCODE_FEATURE_NOT_SUPPORTED;
+	else if (kept->status != RC_JOURNAL_OK)
+		sqlstate = ERRCODE_DATA_CORRUPTED;
+	else if (kept->entry.database != MyDatabaseId)
+		sqlstate = ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE;
+	else
+		return htable_journal_parse_rows(kept);
+	ereport(ERROR,
+			(errcode(sqlstate),
+			 errmsg("cannot read incomplete commit %lld", (long long) kept->id),
+			 errdetail_internal("%s", why_commit_cannot_be_finished(kept))));
 }
 
 static bool
 role_may_write_table(Oid relid, AclMode operation)
 {
-	foreach_oid(oid, lcons_oid(relid, htable_partition_ancestors(relid)))
+	foreach_oid(named, lcons_oid(relid, htable_partition_ancestors(relid)))
 	{
-		if (pg_class_aclcheck(oid, GetUserId(), operation) == ACLCHECK_OK &&
-			check_enable_rls(oid, InvalidOid, true) != RLS_ENABLED &&
-			htable_may_name_partition(oid, GetUserId(), operation, false))
+		if (pg_class_aclcheck(named, GetUserId(), operation) == ACLCHECK_OK &&
+			check_enable_rls(named, InvalidOid, true) != RLS_ENABLED &&
+			htable_may_name_partition(named, GetUserId(), operation, false))
 			return true;
 	}
 	return false;
@@ -580,15 +641,21 @@ shows_effect_of_cell(const SentRows *sent, const rc_row *row, const rc_cell *cel
 	const rc_cell *stored = rc_net_find_stored(row, cell->family, cell->qualifier);
 	bool		covers_family = cell->type == RC_CELL_DELETE_FAMILY || cell->type == RC_CELL_DELETE_FAMILY_VERSION;
 
-	/* An UPDATE of any column writes the row marker again. */
 	if (is_put)
-		return stored != NULL &&
-			(stored->timestamp <= time || (sent->mapping != NULL && htable_cell_is_marker(sent->mapping, cell) &&
-										   !htable_cell_is_declared(sent->mapping, cell)));
-	for (size_t i = 0; i < row->ncells && covers_family; i++)
 	{
-		if (row->cells[i].timestamp > time && rc_bytes_equal(row->cells[i].family, cell->family))
+		if (stored == NULL)
 			return false;
+		/* An UPDATE of any column writes the row marker again. */
+		return stored->timestamp <= time || (sent->mapping != NULL && htable_cell_is_marker(sent->mapping, cell) &&
+											 !htable_cell_is_declared(sent->mapping, cell));
+	}
+	if (covers_family)
+	{
+		for (size_t i = 0; i < row->ncells; i++)
+		{
+			if (row->cells[i].timestamp > time && rc_bytes_equal(row->cells[i].family, cell->family))
+				return false;
+		}
 	}
 	return stored == NULL || stored->timestamp <= time;
 }
@@ -631,7 +698,6 @@ report_changed_rows(FunctionCallInfo fcinfo, HtableConnection *connection, const
 		.options = &htable_session_options(connection)->tables,.take = compare_sent_row,.ctx = &sent
 	};
 	rc_action	action;
-	ListCell   *lc;
 
 	for (rc_bytes at = item->change, rest = at; rc_redo_next_action(&rest, sent.space, &action); at = rest)
 	{
@@ -651,11 +717,12 @@ report_changed_rows(FunctionCallInfo fcinfo, HtableConnection *connection, const
 		compare_sent_row(&sent, i, &(rc_row) {.ncells = 0});
 	emit_journal_rows(fcinfo, sent.changed, true);
 	/* An error in a later item discards the result, while these rows leave the entry. */
-	foreach(lc, sent.changed)
+	foreach_ptr(const HtableJournalRow, row, sent.changed)
 	{
-		const rc_journal_item *row = &((const HtableJournalRow *) lfirst(lc))->item;
-		const char *key = htable_may_read_row_key_of_table(row->relation) ? htable_escape_bytes(row->key, true) : NULL;
+		const char *key = NULL;
 
+		if (htable_may_read_row_key_of_table(row->item.relation))
+			key = htable_escape_bytes(row->item.key, true);
 		ereport(WARNING,
 				(errmsg("a row of HBase table \"%s\" has changed since the commit", htable_host_text(get.table_name)),
 				 key != NULL ? errdetail("Its row key is %s.", key) : 0,
@@ -687,9 +754,10 @@ tables_of_journal_entry(const HtableIncompleteCommit *kept)
 static void
 log_gaps(const List *targets, const char *what)
 {
-	foreach_ptr(HtableRedoTarget, target, RecoveryInProgress() ? NIL : targets)
-		htable_backup_log_gap(target->serverid,
-							  target->table_name, what, true);
+	if (RecoveryInProgress())
+		return;
+	foreach_ptr(HtableRedoTarget, target, targets)
+		htable_backup_log_gap(target->serverid, target->table_name, what, true);
 }
 
 List *
@@ -697,14 +765,13 @@ htable_journal_finish_entry(HtableIncompleteCommit **entry, HtableJournalWriter 
 {
 	HtableIncompleteCommit *kept = *entry;
 	List	   *rows = journal_rows_or_raise(kept);
-	ListCell   *lc;
 
 	if (why_commit_cannot_be_finished(kept) != NULL)
 		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, why_commit_cannot_be_finished(kept));
 	foreach_ptr(HtableRedoTarget, target, tables_of_journal_entry(kept))
 		htable_fence_change(target->serverid, target->table_name);
-	foreach(lc, rows)
-		check_role_may_write_row(kept, lfirst(lc), is_authorized);
+	foreach_ptr(HtableJournalRow, row, rows)
+		check_role_may_write_row(kept, row, is_authorized);
 	/* TRUNCATE locks in the same order: its table, and then the entry. */
 	*entry = kept = read_entry_checking_privileges(kept->id, true);
 	rows = journal_rows_or_raise(kept);

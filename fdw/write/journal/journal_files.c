@@ -75,10 +75,13 @@ journal_file_path(const char *prefix, int64 number)
 static int64
 number_in_file_name(const char *prefix, const char *name)
 {
-	char	   *end = NULL;
-	int64		number = strncmp(name, prefix, strlen(prefix)) == 0 ? strtoi64(name + strlen(prefix), &end, 10) : -1;
+	char	   *end;
+	int64		number;
 
-	return end != NULL && *end == '\0' ? number : -1;
+	if (strncmp(name, prefix, strlen(prefix)) != 0)
+		return -1;
+	number = strtoi64(name + strlen(prefix), &end, 10);
+	return *end == '\0' ? number : -1;
 }
 
 #ifdef USE_ASSERT_CHECKING
@@ -148,9 +151,11 @@ static bool
 read_journal_entry(int fd, HtableIncompleteCommit *kept)
 {
 	off_t		size = lseek(fd, 0, SEEK_END);
-	uint8	   *data = size >= 0 ? palloc_extended(size + RC_JOURNAL_HEADER_SIZE, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM) :
-		NULL;
+	uint8	   *data;
 
+	if (size < 0)
+		return false;
+	data = palloc_extended(size + RC_JOURNAL_HEADER_SIZE, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
 	if (data == NULL || (size = pread(fd, data, size, 0)) < 0)
 		return false;
 	kept->status = rc_journal_parse(data, size, &kept->entry);
@@ -245,10 +250,13 @@ void
 htable_journal_slot_clear(HtableJournalSlot *slot)
 {
 	off_t		size = lseek(slot->fd, 0, SEEK_END);
+	bool		has_failed = false;
 
-	if (size > 0 &&
-		(!write_range_at_same_offset(slot->fd, free_header, 0, sizeof(free_header)) ? ftruncate(slot->fd, 0) != 0 :
-		 size > FREE_SLOT_FILE_MAX_BYTES && ftruncate(slot->fd, FREE_SLOT_FILE_MAX_BYTES) != 0))
+	if (size > 0 && !write_range_at_same_offset(slot->fd, free_header, 0, sizeof(free_header)))
+		has_failed = ftruncate(slot->fd, 0) != 0;
+	else if (size > FREE_SLOT_FILE_MAX_BYTES)
+		has_failed = ftruncate(slot->fd, FREE_SLOT_FILE_MAX_BYTES) != 0;
+	if (has_failed)
 		log_journal_file_error();
 	close_preserving_errno(slot->fd);
 	slot->fd = -1;
@@ -262,8 +270,12 @@ append_quoted_bytes(char *line, const char *before, rc_bytes bytes, size_t max_b
 	strlcat(line, before, HTABLE_LOG_LINE);
 	strlcat(line, "\"", HTABLE_LOG_LINE);
 	for (size_t i = 0, at = strlen(line); i < Min(bytes.len, max_bytes) && at < HTABLE_LOG_LINE; i++)
-		at += snprintf(line + at, HTABLE_LOG_LINE - at, bytes.data[i] >= ' ' && bytes.data[i] <= '~' ? "%c" : "\\x%02x",
-					   bytes.data[i]);
+	{
+		if (bytes.data[i] >= ' ' && bytes.data[i] <= '~')
+			at += snprintf(line + at, HTABLE_LOG_LINE - at, "%c", bytes.data[i]);
+		else
+			at += snprintf(line + at, HTABLE_LOG_LINE - at, "\\x%02x", bytes.data[i]);
+	}
 	strlcat(line, bytes.len > max_bytes ? "...\"" : "\"", HTABLE_LOG_LINE);
 }
 
@@ -290,10 +302,11 @@ log_incomplete_commit(int64 id, const rc_journal_entry *entry)
 		if (keys == MAX_LOGGED_KEYS_PER_TABLE)
 			strlcat(line, " and more", sizeof(line));
 	}
+	if (entry->nitems == 0)
+		strlcpy(line, "Its entry in the commit journal cannot be read", sizeof(line));
 	htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN), errhidestmt(true),
 							 errmsg("commit %lld in database %u is incomplete", (long long) id, entry->database),
-							 errdetail_internal("%s.%s", entry->nitems > 0 ? line :
-												"Its entry in the commit journal cannot be read",
+							 errdetail_internal("%s.%s", line,
 												entry->rolled_back ? " Its local changes were rolled back." : ""),
 							 errhint("See the view htable_incomplete_commits."));
 }
@@ -324,10 +337,13 @@ enforce_retention_limits(void)
 	for (int n = scandir(JOURNAL_DIR, &names, NULL, versionsort); n-- > 0; free(names[n]))
 	{
 		int64		id = number_in_file_name(INCOMPLETE_FILE_PREFIX, names[n]->d_name);
-		FilePath	path = id >= 0 ? journal_file_path(INCOMPLETE_FILE_PREFIX, id) :
-			journal_file_path(FINISHED_FILE_PREFIX, number_in_file_name(FINISHED_FILE_PREFIX, names[n]->d_name));
+		FilePath	path;
 		struct stat file;
 
+		if (id >= 0)
+			path = journal_file_path(INCOMPLETE_FILE_PREFIX, id);
+		else
+			path = journal_file_path(FINISHED_FILE_PREFIX, number_in_file_name(FINISHED_FILE_PREFIX, names[n]->d_name));
 		if (stat(path.text, &file) != 0)
 			continue;
 		bytes += file.st_size;
@@ -419,8 +435,9 @@ lock_slot_if_left_by_crash(const HtableJournalSlot *slot)
 	struct stat opened;
 	struct stat named;
 
-	return !slot_file_is_free(slot->fd) && flock(slot->fd, LOCK_EX | LOCK_NB) == 0 && !slot_file_is_free(slot->fd) &&
-		fstat(slot->fd, &opened) == 0 &&
+	if (slot_file_is_free(slot->fd) || flock(slot->fd, LOCK_EX | LOCK_NB) != 0)
+		return false;
+	return !slot_file_is_free(slot->fd) && fstat(slot->fd, &opened) == 0 &&
 		stat(journal_file_path(SLOT_FILE_PREFIX, slot->number).text, &named) == 0 && opened.st_ino == named.st_ino;
 }
 

@@ -65,9 +65,14 @@ stored_row_shows_commit(const HtableJournalRow *row, const rc_row *stored)
 			return false;
 		oldest = Min(oldest, (int64) cell->timestamp);
 	}
-	return rc_netrow_is_already_applied(&row->recorded, stored) &&
-		(!was_missing || (row->was_looked_up && oldest != PG_INT64_MAX)) &&
-		(oldest == PG_INT64_MAX || oldest <= latest || row->ended_at == 0 || *row->progress == RC_JOURNAL_WRITTEN);
+	if (!rc_netrow_is_already_applied(&row->recorded, stored))
+		return false;
+	/* No cell has a timestamp that tells when it was written. */
+	if (oldest == PG_INT64_MAX)
+		return !was_missing;
+	if (was_missing && !row->was_looked_up)
+		return false;
+	return oldest <= latest || row->ended_at == 0 || *row->progress == RC_JOURNAL_WRITTEN;
 }
 
 static bool
@@ -79,8 +84,9 @@ version_is_unchanged(const rc_net_version *version, const rc_row *stored)
 		return cell == NULL || version->value.data == NULL || rc_bytes_equal(cell->value, version->value);
 	if (version->is_first)
 		return rc_net_find_stored(stored, version->family, version->qualifier) == NULL;
-	return cell == NULL ? version->seen.data == NULL :
-		version->seen.data != NULL && rc_bytes_equal(cell->value, version->seen);
+	if (cell == NULL)
+		return version->seen.data == NULL;
+	return version->seen.data != NULL && rc_bytes_equal(cell->value, version->seen);
 }
 
 /* Did the cell's family have this timestamp before the COMMIT?  A DELETE may have recorded only distinct timestamps. */
@@ -111,6 +117,7 @@ replaced_cells_are_unchanged(HtableJournalRow *row)
 		const rc_net_cell *put = &net->cells[i];
 		const rc_cell *cell = rc_net_find_stored(&row->change.current, put->family, put->qualifier);
 		int64		before = column_timestamp_before_commit(row, put->family, put->qualifier);
+		int64		current = cell != NULL ? (int64) cell->timestamp : -1;
 		bool		same_value = cell != NULL && put->value.data != NULL && !htable_cell_value_was_omitted(cell) &&
 			rc_bytes_equal(cell->value, put->value);
 
@@ -118,7 +125,7 @@ replaced_cells_are_unchanged(HtableJournalRow *row)
 		if (cell != NULL && put->timestamp == before && !same_value &&
 			!htable_change_compares_column(net, put->family, put->qualifier))
 			return false;
-		if ((cell != NULL ? (int64) cell->timestamp : -1) == before)
+		if (current == before)
 			rest[n++] = *put;
 		else if (before < 0 || !same_value)
 			return false;
@@ -189,9 +196,11 @@ is_new_delete_marker_over_put(const HtableJournalRow *row, const rc_cell *marker
 	int64		time = (int64) marker->timestamp;
 	bool		of_column = marker->type == RC_CELL_DELETE || marker->type == RC_CELL_DELETE_COLUMN;
 
-	return put->value.data != NULL && rc_bytes_equal(marker->family, put->family) &&
-		(!of_column || rc_bytes_equal(marker->qualifier, put->qualifier)) &&
-		time != row->item.newest_marker && time >= Min(row->item.newest_marker, row->change.stamped_at) &&
+	if (put->value.data == NULL || !rc_bytes_equal(marker->family, put->family))
+		return false;
+	if (of_column && !rc_bytes_equal(marker->qualifier, put->qualifier))
+		return false;
+	return time != row->item.newest_marker && time >= Min(row->item.newest_marker, row->change.stamped_at) &&
 		time > column_timestamp_before_commit(row, put->family, put->qualifier);
 }
 
@@ -209,7 +218,9 @@ set_outcome_from_delete_markers(void *rows, int index, const rc_row *raw)
 
 	for (size_t i = 0; i < raw->ncells; i++)
 	{
-		for (size_t j = 0; j < net->ncells && raw->cells[i].type != RC_CELL_PUT && !deleted; j++)
+		if (raw->cells[i].type == RC_CELL_PUT)
+			continue;
+		for (size_t j = 0; j < net->ncells && !deleted; j++)
 			deleted = is_new_delete_marker_over_put(row, &raw->cells[i], &net->cells[j]);
 	}
 	if (history != NULL)
@@ -239,8 +250,10 @@ select_unwritten_rows(List *rows)
 	{
 		if (row->outcome == RC_JOURNAL_NOT_WRITTEN)
 			missing = lappend(missing, row);
+		else if (row->outcome == RC_JOURNAL_WRITTEN)
+			row->change.outcome = HTABLE_ROW_WRITTEN;
 		else
-			row->change.outcome = row->outcome == RC_JOURNAL_WRITTEN ? HTABLE_ROW_WRITTEN : HTABLE_ROW_NOT_SENT;
+			row->change.outcome = HTABLE_ROW_NOT_SENT;
 	}
 	return missing;
 }
@@ -291,9 +304,10 @@ without_superseded_key_updates(List *missing, const List *rows)
 	ListCell   *lc;
 
 	foreach_ptr(HtableJournalRow, row, rows)
-		lacks_half |= row->outcome == RC_JOURNAL_SUPERSEDED &&
-			row->recorded.emptied.all;
-	foreach(lc, lacks_half ? missing : NIL)
+		lacks_half |= row->outcome == RC_JOURNAL_SUPERSEDED && row->recorded.emptied.all;
+	if (!lacks_half)
+		return missing;
+	foreach(lc, missing)
 	{
 		if (((HtableJournalRow *) lfirst(lc))->recorded.emptied.all)
 			missing = foreach_delete_current(missing, lc);
@@ -304,14 +318,12 @@ without_superseded_key_updates(List *missing, const List *rows)
 static void
 lock_rows_and_check_conditions(HtableApply *apply, List *rows)
 {
-	ListCell   *lc;
-
-	foreach(lc, rows)
+	foreach_ptr(HtableJournalRow, journal_row, rows)
 	{
-		HtableRowChange *row = lfirst(lc);
+		HtableRowChange *row = &journal_row->change;
 
 		/* An earlier lookup may have replaced the change by a shorter one, whose memory has been freed. */
-		row->net = ((HtableJournalRow *) lfirst(lc))->recorded;
+		row->net = journal_row->recorded;
 		htable_refuse_timestamps_if_indexed(apply, &row->net);
 		htable_rowlock_acquire_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key),
 										  htable_change_lock_modes(&row->net));
@@ -413,11 +425,11 @@ look_up_or_write_table_rows(void *arg)
 			htable_refuse_if_indexes_in_doubt(item->server, table_name);
 			htable_images_before_write(connection, mapping, HTABLE_WRITE_TRANSACTION);
 			apply->image_owners = htable_image_owners(mapping->serverid, table_name);
+			foreach_ptr(HtableJournalRow, row, rows)
+				row->change.delete_timestamp = mapping->options->delete_timestamp;
 		}
 		if (mapping == NULL || htable_may_be_phoenix_table(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
-		for (int i = 0; i < list_length(rows) && mapping != NULL; i++)
-			((HtableRowChange *) list_nth(rows, i))->delete_timestamp = mapping->options->delete_timestamp;
 		lock_rows_and_check_conditions(apply, rows);
 		prepare_indexes_for_rows(apply, rows);
 		if (visit->writes)
@@ -450,7 +462,10 @@ process_table_reporting_errors(TableRecoveryTask *visit)
 	error = htable_attempt(look_up_or_write_table_rows, visit, true);
 	if (error == NULL)
 		return;
-	error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : visit->elevel;
+	if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		error->elevel = ERROR;
+	else
+		error->elevel = visit->elevel;
 	ThrowErrorData(error);
 	foreach_ptr(HtableJournalRow, row, visit->rows)
 		row->outcome = RC_JOURNAL_UNKNOWN;
@@ -505,8 +520,11 @@ rows_writable_given_key_updates(List *rows)
 	bool		old_is_absent = false;
 	bool		new_is_missing = false;
 
-	foreach_ptr(HtableJournalRow, item, rows)
-		moved = item->recorded.emptied.all ? lappend(moved, item) : moved;
+	foreach_ptr(HtableJournalRow, row, rows)
+	{
+		if (row->recorded.emptied.all)
+			moved = lappend(moved, row);
+	}
 	process_rows_table_by_table(moved, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {.elevel = ERROR});
 	foreach_ptr(const HtableJournalRow, row, without_superseded_key_updates(list_copy(moved), moved))
 	{
@@ -531,16 +549,19 @@ static bool
 row_proves_commit_had_effect(const HtableJournalRow *row)
 {
 	bool		was_acknowledged = *row->progress == RC_JOURNAL_WRITTEN && !row->was_looked_up;
+	bool		has_deleted_row = was_acknowledged && row->recorded.ncells == 0 && row->replaced.ncells > 0;
 	bool		has_effect = htable_journal_item_is_key_range(&row->item) || row->recorded.nversions > 0 ||
-		(was_acknowledged && row->recorded.ncells == 0 && row->replaced.ncells > 0);
+		has_deleted_row;
 
 	for (size_t i = 0; i < row->recorded.ncells; i++)
 	{
 		const rc_net_cell *cell = &row->recorded.cells[i];
 		int64		before = column_timestamp_before_commit(row, cell->family, cell->qualifier);
 
-		has_effect |= cell->value.data != NULL ? cell->timestamp < 0 || cell->timestamp > before :
-			was_acknowledged && before >= 0;
+		if (cell->value.data != NULL)
+			has_effect |= cell->timestamp < 0 || cell->timestamp > before;
+		else
+			has_effect |= was_acknowledged && before >= 0;
 	}
 	return has_effect && row->outcome == RC_JOURNAL_WRITTEN;
 }
@@ -581,10 +602,13 @@ htable_journal_write_missing_rows(HtableIncompleteCommit *kept, List *rows)
 {
 	Assert(kept->status == RC_JOURNAL_OK && list_length(rows) == kept->entry.nitems);
 	if (!htable_journal_all_have_progress(&kept->entry, RC_JOURNAL_WRITTEN))
-		process_rows_table_by_table(rows, 1 << RC_JOURNAL_LOCKED |
-									(any_row_satisfies(rows, row_proves_commit_had_effect) ? 0 :
-									 UNFINISHED_PROGRESS_MASK),
-									(TableRecoveryTask) {kept, false, ERROR});
+	{
+		int			checked_first = 1 << RC_JOURNAL_LOCKED;
+
+		if (!any_row_satisfies(rows, row_proves_commit_had_effect))
+			checked_first |= UNFINISHED_PROGRESS_MASK;
+		process_rows_table_by_table(rows, checked_first, (TableRecoveryTask) {kept, false, ERROR});
+	}
 	if (any_row_satisfies(rows, locked_row_was_changed_since) ||
 		(any_row_satisfies(rows, is_too_late_to_write) && !any_row_satisfies(rows, row_proves_commit_had_effect)))
 		process_rows_table_by_table(rows, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {.elevel = ERROR});
@@ -598,12 +622,11 @@ void
 htable_journal_write_doubtful_rows(HtableIncompleteCommit *kept, List *rows)
 {
 	List	   *doubtful = NIL;
-	ListCell   *lc;
 
-	foreach(lc, rows)
+	foreach_ptr(HtableJournalRow, row, rows)
 	{
-		if (htable_journal_row_is_doubtful(lfirst(lc)))
-			doubtful = lappend(doubtful, lfirst(lc));
+		if (htable_journal_row_is_doubtful(row))
+			doubtful = lappend(doubtful, row);
 	}
 	process_rows_table_by_table(doubtful, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {kept, true, ERROR});
 }
@@ -621,7 +644,9 @@ htable_privilege_for_change(const rc_netrow *net)
 		needs_row |= net->versions[i].seen.data != NULL;
 		has_values |= net->versions[i].value.data != NULL;
 	}
-	return !has_values ? ACL_DELETE : needs_row ? ACL_UPDATE : ACL_INSERT;
+	if (!has_values)
+		return ACL_DELETE;
+	return needs_row ? ACL_UPDATE : ACL_INSERT;
 }
 
 List *

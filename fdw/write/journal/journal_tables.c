@@ -45,16 +45,17 @@ static bool
 add_tables_awaiting_lookup(void *write)
 {
 	const HtableIncompleteCommit *kept = htable_journal_read_entry(((OutcomeLookupRequest *) write)->id, false);
-	rc_bytes	body = kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ?
-		rc_journal_body(&kept->entry) : htable_text_bytes("");
+	rc_bytes	body;
 	rc_journal_item item;
 
 	MemoryContextSwitchTo(TopMemoryContext);
+	if (kept == NULL || kept->entry.lookup != RC_JOURNAL_LOOKUP_DUE)
+		return true;
+	body = rc_journal_body(&kept->entry);
 	for (rc_bytes last = {0}; rc_journal_next_item(&body, &item); last = item.table)
 	{
 		TableAwaitingLookup *due;
 
-		Assert(kept != NULL);
 		if (rc_bytes_equal(item.table, last))
 			continue;
 		due = palloc0(sizeof(TableAwaitingLookup) + item.table.len + 1);
@@ -183,11 +184,14 @@ item_uses_family(const rc_journal_item *item, rc_bytes family)
 static bool
 supersede_items_of_emptied_table(const HtableIncompleteCommit *kept, const rc_journal_item *emptied, rc_bytes family)
 {
-	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
+	rc_bytes	body;
 	rc_journal_item item;
 	bool		found = false;
 
-	for (int i = 0; kept != NULL && rc_journal_next_item(&body, &item); i++)
+	if (kept == NULL)
+		return false;
+	body = rc_journal_body(&kept->entry);
+	for (int i = 0; rc_journal_next_item(&body, &item); i++)
 	{
 		uint8	   *progress = &rc_journal_trailer(&kept->entry)[i];
 
@@ -209,7 +213,6 @@ supersede_in_all_entries(const rc_journal_item *emptied, rc_bytes family)
 	int			n = htable_journal_list_incomplete(ERROR, &ids);
 	List	   *originals = NIL;
 	List	   *changed = NIL;
-	ListCell   *lc;
 
 	for (int i = 0; i < n; i++)
 	{
@@ -223,10 +226,10 @@ supersede_in_all_entries(const rc_journal_item *emptied, rc_bytes family)
 		originals = lappend(originals, kept);
 		changed = lappend(changed, htable_journal_read_entry(ids[i], true));
 	}
-	foreach(lc, changed)
+	foreach_ptr(HtableIncompleteCommit, kept, changed)
 	{
-		if (supersede_items_of_emptied_table(lfirst(lc), emptied, family))
-			htable_journal_update_entry_file(lfirst(lc));
+		if (supersede_items_of_emptied_table(kept, emptied, family))
+			htable_journal_update_entry_file(kept);
 	}
 	return originals;
 }
@@ -241,7 +244,7 @@ htable_table_change(HtableConnection *connection, const char *table_name, const 
 	rc_journal_item emptied = {
 		.cluster = htable_journal_cluster_checksum(connection),.table = htable_text_bytes(table_name)
 	};
-	List	   *volatile originals;
+	List	   *volatile originals = NIL;
 
 	htable_raise_if_fenced(table_name, htable_why_table_is_fenced(htable_session_server(connection), table_name));
 	if (change->removes_rows)
@@ -252,15 +255,19 @@ htable_table_change(HtableConnection *connection, const char *table_name, const 
 		htable_wal_flush_locally();
 	}
 	htable_wal_flush();
-	originals = change->removes_rows ? supersede_in_all_entries(&emptied, change->family) : NIL;
+	if (change->removes_rows)
+		originals = supersede_in_all_entries(&emptied, change->family);
 	PG_TRY();
 	{
 		htable_backup_log_change(connection, table_name, change, what);
 	}
 	PG_CATCH();
 	{
-		for (int i = 0; i < list_length(originals) && !htable_session_transaction_has_written(); i++)
-			htable_journal_update_entry_file(list_nth(originals, i));
+		if (originals != NIL && !htable_session_transaction_has_written())
+		{
+			for (int i = 0; i < list_length(originals); i++)
+				htable_journal_update_entry_file(list_nth(originals, i));
+		}
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
