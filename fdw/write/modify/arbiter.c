@@ -25,12 +25,19 @@ htable_arbiter_begin(HtableModify *modify, const ModifyTable *plan)
 	const List *targets = htable_conflict_target_indexes(plan);
 	HtableArbiter *arbiter;
 
-	if (modify->indexes == NULL || !modify->indexes->has_unique ||
-		(targets != NIL ? htable_list_has_name(targets, "") : plan->onConflictAction != ONCONFLICT_NOTHING))
+	if (modify->indexes == NULL || !modify->indexes->has_unique)
+		return;
+	if (targets != NIL && htable_list_has_name(targets, ""))
+		return;
+	if (targets == NIL && plan->onConflictAction != ONCONFLICT_NOTHING)
 		return;
 	htable_foreach_index(each, modify->indexes)
-		each->is_arbiter = targets != NIL ? htable_list_has_name(targets, each->index->name) :
-			each->index->definition->is_unique;
+	{
+		if (targets != NIL)
+			each->is_arbiter = htable_list_has_name(targets, each->index->name);
+		else
+			each->is_arbiter = each->index->definition->is_unique;
+	}
 	modify->insert->arbiter = arbiter = palloc0_object(HtableArbiter);
 	modify->insert->defers_lookup = !modify->insert->returns_timestamp;
 	arbiter->includes_row_key = targets == NIL;
@@ -81,8 +88,10 @@ try_begin_batch(HtableModify *modify, TupleTableSlot **slots, int n)
 	qsort(keys, nkeys, sizeof(rc_bytes), htable_bytes_order);
 	arbiter->nrows = (int) qunique(keys, nkeys, sizeof(rc_bytes), htable_bytes_order);
 	arbiter->rows = htable_modify_read_families(modify, NULL, modify->insert->fetched_qualifiers, keys, arbiter->nrows);
+	if (modify->insert->does_nothing)
+		return n;
 	/* A writer that does not lock the old values may have changed a row before it was reserved. */
-	for (int i = 0; i < n && !modify->insert->does_nothing; i++)
+	for (int i = 0; i < n; i++)
 	{
 		if (holders[i] != NULL &&
 			!htable_unique_conflicts(modify->indexes, slots[i], find_read_row(arbiter, holders[i])))
@@ -118,8 +127,10 @@ htable_arbiter_find_conflict(HtableModify *modify, TupleTableSlot *slot)
 	const rc_bytes *holder = htable_unique_holder(modify->indexes, slot);
 	rc_bytes	key = holder != NULL ? *holder : htable_encode_slot_key(modify->mapping, slot);
 	const HtablePending *pending = htable_route_pending(modify);
-	const rc_row *row = holder != NULL && modify->insert->does_nothing ? &unread : find_read_row(arbiter, &key);
+	const rc_row *row = &unread;
 
+	if (holder == NULL || !modify->insert->does_nothing)
+		row = find_read_row(arbiter, &key);
 	if (!modify->insert->does_nothing && !modify->insert->does_select)
 		htable_route_lock(modify, key, arbiter->lock_modes);
 	if (row == NULL ||
@@ -130,5 +141,7 @@ htable_arbiter_find_conflict(HtableModify *modify, TupleTableSlot *slot)
 	MemoryContextSwitchTo(caller);
 	if (holder == NULL && row->ncells > 0 && !arbiter->includes_row_key)
 		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
-	return row == &unread || row->ncells > 0 ? row : NULL;
+	if (row != &unread && row->ncells == 0)
+		return NULL;
+	return row;
 }

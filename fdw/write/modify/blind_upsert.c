@@ -61,12 +61,15 @@ static bool
 upsert_can_ignore_column(const HtableModify *modify, const ModifyTableState *state, List *returning,
 						 const HtableColumn *column)
 {
-	return column->missing.data == NULL &&
-		column_always_inserted_as_null(modify, (const ModifyTable *) state->ps.plan, column) &&
-		!htable_returns_column(returning, column->attnum) &&
-		!(modify->mapping->has_marker && column == modify->sentinel.column) &&
-		!(htable_conflict_is_merge(state) &&
-		  TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), column->attnum - 1)->attnotnull);
+	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
+
+	if (column->missing.data != NULL ||
+		!column_always_inserted_as_null(modify, (const ModifyTable *) state->ps.plan, column) ||
+		htable_returns_column(returning, column->attnum))
+		return false;
+	if (modify->mapping->has_marker && column == modify->sentinel.column)
+		return false;
+	return !(htable_conflict_is_merge(state) && TupleDescAttr(desc, column->attnum - 1)->attnotnull);
 }
 
 /* Does the column's assignment leave nothing of the stored cell? */
@@ -90,15 +93,19 @@ find_column_needing_old_row(const HtableModify *modify, const ModifyTableState *
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
+		bool		is_set;
 
 		if (column == NULL || column->kind == HTABLE_COLUMN_KEY || column == mapping->family ||
 			column == mapping->qualifier)
 			continue;
+		is_set = bms_is_member(i + 1, set);
 		/* Undeclared elements would be lost.  Only those of an exclusive table are taken for dropped columns. */
-		if ((column->element > 0 && (!bms_is_member(i + 1, set) || !mapping->options->exclusive ||
-									 column->codec->encoding != HTABLE_ENCODING_POSTGRES)) ||
-			!(bms_is_member(i + 1, set) ? assignment_replaces_cell(mapping, column) :
-			  upsert_can_ignore_column(modify, state, returning, column)))
+		if (column->element > 0 &&
+			(!is_set || !mapping->options->exclusive || column->codec->encoding != HTABLE_ENCODING_POSTGRES))
+			return column;
+		if (is_set && !assignment_replaces_cell(mapping, column))
+			return column;
+		if (!is_set && !upsert_can_ignore_column(modify, state, returning, column))
 			return column;
 	}
 	return NULL;
@@ -120,6 +127,16 @@ update_stays_in_partition(const HtableModify *modify, const Bitmapset *set, bool
 	for (int i = 0; i < mapping->nkeys; i++)
 		bounded = bms_del_member(bounded, mapping->keys[i].column->attnum);
 	return (bms_is_subset(bounded, set) && !increments) || !bms_overlap(bounded, set);
+}
+
+static const char *
+why_column_needs_old_row(const HtableColumn *column, bool is_set)
+{
+	if (htable_column_is_packed(column) && !is_set)
+		return psprintf("Column \"%s\" is in a packed cell, but not in SET.", column->name);
+	if (column->element > 0 || is_set)
+		return psprintf("Column \"%s\" is not a cell of its own.", column->name);
+	return psprintf("Column \"%s\" is inserted or returned, but not in SET.", column->name);
 }
 
 /* With `increments`, the caller has checked the expression of SET. */
@@ -148,40 +165,40 @@ why_row_is_needed(const HtableModify *modify, const ModifyTableState *state, Lis
 		!(replaces_whole_row || htable_has_no_checks_or_generated(modify->relinfo->ri_RelationDesc)))
 		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
 	if ((column = find_column_needing_old_row(modify, state, returning, set)) != NULL)
-		return psprintf(htable_column_is_packed(column) && !bms_is_member(column->attnum, set) ?
-						"Column \"%s\" is in a packed cell, but not in SET." :
-						column->element > 0 || bms_is_member(column->attnum, set) ?
-						"Column \"%s\" is not a cell of its own." :
-						"Column \"%s\" is inserted or returned, but not in SET.", column->name);
+		return why_column_needs_old_row(column, bms_is_member(column->attnum, set));
 	if (replaces_whole_row && modify->mapping->ttl != NULL && !bms_is_member(modify->mapping->ttl->attnum, set))
 		return psprintf("The cell would lose its TTL. Insert column \"%s\", and set it to its EXCLUDED value.",
 						modify->mapping->ttl->name);
 	if (!update_stays_in_partition(modify, set, increments))
 		return "SET changes a part of the partition key.";
 	/* Whether a row may be upserted depends on whether a data-modifying WITH has deleted or updated it. */
-	return htable_route_meets_other_parts(modify) ? "The statement has a data-modifying WITH." : NULL;
+	if (htable_route_meets_other_parts(modify))
+		return "The statement has a data-modifying WITH.";
+	return NULL;
 }
 
 const char *
 htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState *state, List *returning)
 {
-	return htable_enable_blind_upsert ? why_row_is_needed(modify, state, returning, false) :
-		"\"htable_fdw.enable_blind_upsert\" is off.";
+	if (!htable_enable_blind_upsert)
+		return "\"htable_fdw.enable_blind_upsert\" is off.";
+	return why_row_is_needed(modify, state, returning, false);
 }
 
 void
 htable_refuse_conflict_update(const HtableModify *modify, const char *obstacle)
 {
-	bool		has_cells = modify->mapping->options->shape == HTABLE_SHAPE_CELLS;
-
+	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("ON CONFLICT DO UPDATE is not supported for foreign table \"%s\"", modify->mapping->relname),
+				 errdetail("In shape \"cells\", it can only replace a cell or increment a counter. %s", obstacle),
+				 errhint("With the option insert_mode 'upsert', a plain INSERT replaces a cell. "
+						 "A counter needs the option write_mode 'through'.")));
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("ON CONFLICT DO UPDATE is not supported for foreign table \"%s\"", modify->mapping->relname),
-			 has_cells ?
-			 errdetail("In shape \"cells\", it can only replace a cell or increment a counter. %s", obstacle) :
 			 errdetail("In write mode \"through\", only a counter can depend on the stored row. %s", obstacle),
-			 has_cells ? errhint("With the option insert_mode 'upsert', a plain INSERT replaces a cell. "
-								 "A counter needs the option write_mode 'through'.") :
 			 errhint("Set the option \"write_mode\" to \"transaction\".")));
 }
 
@@ -236,7 +253,10 @@ htable_counter_of_upsert(const HtableModify *modify, const ModifyTableState *sta
 		return NULL;
 	}
 	column = htable_mapping_column(modify->mapping, bms_next_member(htable_conflict_set_columns(modify, plan), -1));
-	obstacle = column != NULL ? why_upsert_is_no_increment(modify, state, returning, column) : "SET names no cell.";
+	if (column == NULL)
+		obstacle = "SET names no cell.";
+	else
+		obstacle = why_upsert_is_no_increment(modify, state, returning, column);
 	if (obstacle != NULL)
 		htable_refuse_conflict_update(modify, obstacle);
 	return column;
@@ -249,13 +269,15 @@ htable_write_may_change_encoding(const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 
-	/*
-	 * Encoding "postgres" has one form per value, since no other program writes it. Floating-point numbers that are
-	 * equal but differ in bits count as different values.
-	 */
-	return column->kind == HTABLE_COLUMN_CELL && !codec->canonical && codec->encoding != HTABLE_ENCODING_POSTGRES &&
-		codec->key_order != HTABLE_KEY_FLOAT && codec->key_order != HTABLE_KEY_ORDERED_FLOAT &&
-		(codec->encoding == HTABLE_ENCODING_JSON || (codec->typid != VARCHAROID && codec->typid != TEXTOID));
+	if (column->kind != HTABLE_COLUMN_CELL || codec->canonical)
+		return false;
+	/* Encoding "postgres" has one form per value, since no other program writes it. */
+	if (codec->encoding == HTABLE_ENCODING_POSTGRES)
+		return false;
+	/* Floating-point numbers that are equal but differ in bits count as different values. */
+	if (codec->key_order == HTABLE_KEY_FLOAT || codec->key_order == HTABLE_KEY_ORDERED_FLOAT)
+		return false;
+	return codec->encoding == HTABLE_ENCODING_JSON || (codec->typid != VARCHAROID && codec->typid != TEXTOID);
 }
 
 List *
@@ -271,9 +293,14 @@ htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapse
 
 		/* Two columns that map to the same cell must agree on its bytes, as in encoder.c. */
 		for (int j = 0; j < mapping->natts && keeps; j++)
-			keeps = j == i || mapping->columns[j] == NULL || !bms_is_member(j + 1, assigned_attnos) ||
-				!rc_bytes_equal(mapping->columns[j]->family, column->family) ||
-				!rc_bytes_equal(mapping->columns[j]->qualifier, column->qualifier);
+		{
+			const HtableColumn *other = mapping->columns[j];
+
+			if (j == i || other == NULL || !bms_is_member(j + 1, assigned_attnos))
+				continue;
+			if (rc_bytes_equal(other->family, column->family) && rc_bytes_equal(other->qualifier, column->qualifier))
+				keeps = false;
+		}
 		if (keeps)
 			columns = lappend(columns, column);
 	}
@@ -285,13 +312,19 @@ static void
 keep_stored_bytes_if_same_value(const HtableColumn *column, HtableRow *row, const rc_row *stored)
 {
 	const rc_cell *old = rc_net_find_stored(stored, column->family, column->qualifier);
-	int			cell_index = old != NULL ? htable_row_find(row, column->family, column->qualifier) : -1;
-	rc_bytes   *bytes = cell_index >= 0 && cell_index < row->ncells ? &row->cells[cell_index].value : NULL;
+	int			cell_index;
+	rc_bytes   *bytes;
 	HtableBadValue bad;
 	StringInfoData kept;
 	Datum		value;
 
-	if (bytes == NULL || rc_bytes_equal(*bytes, old->value) || htable_codec_is_null(column->codec, *bytes) ||
+	if (old == NULL)
+		return;
+	cell_index = htable_row_find(row, column->family, column->qualifier);
+	if (cell_index < 0 || cell_index >= row->ncells)
+		return;
+	bytes = &row->cells[cell_index].value;
+	if (rc_bytes_equal(*bytes, old->value) || htable_codec_is_null(column->codec, *bytes) ||
 		!column->codec->decode(column->codec, (const char *) bytes->data, bytes->len, &value, &bad))
 		return;
 	initStringInfo(&kept);
@@ -310,10 +343,9 @@ static void
 keep_stored_bytes_of_row(void *ctx, int i, const rc_row *stored)
 {
 	const ProposedRows *proposed = ctx;
-	ListCell   *lc;
 
-	foreach(lc, proposed->insert->spelled_columns)
-		keep_stored_bytes_if_same_value(lfirst(lc), &proposed->insert->rows.rows[proposed->row_indexes[i]], stored);
+	foreach_ptr(const HtableColumn, column, proposed->insert->spelled_columns)
+		keep_stored_bytes_if_same_value(column, &proposed->insert->rows.rows[proposed->row_indexes[i]], stored);
 }
 
 /*

@@ -88,7 +88,9 @@ htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker)
 														   htable_instant_now(), true, &mutations, &n, &ignored));
 	for (size_t i = 0; i < n; i++)
 	{
-		for (size_t j = 0; j < mutations[i].ncells && mutations[i].kind == RC_PUT; j++)
+		if (mutations[i].kind != RC_PUT)
+			continue;
+		for (size_t j = 0; j < mutations[i].ncells; j++)
 		{
 			const rc_cell *put = &mutations[i].cells[j];
 			rc_net_cell look = {put->family, put->qualifier};
@@ -112,7 +114,9 @@ compare_by_column_newest_first(const void *a, const void *b)
 	const rc_net_version *y = b;
 	int			cmp = htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
 
-	return cmp != 0 ? cmp : (x->timestamp < y->timestamp) - (x->timestamp > y->timestamp);
+	if (cmp != 0)
+		return cmp;
+	return (x->timestamp < y->timestamp) - (x->timestamp > y->timestamp);
 }
 
 static int
@@ -120,7 +124,9 @@ compare_versions_conditions_first(const void *a, const void *b)
 {
 	int			cmp = compare_by_column_newest_first(a, b);
 
-	return cmp != 0 ? cmp : (int) ((const rc_net_version *) b)->compared - (int) ((const rc_net_version *) a)->compared;
+	if (cmp != 0)
+		return cmp;
+	return (int) ((const rc_net_version *) b)->compared - (int) ((const rc_net_version *) a)->compared;
 }
 
 void

@@ -102,6 +102,7 @@ begin_update(HtableModify *modify, const ModifyTable *plan, List *returning)
 	List	   *unread = htable_unread_columns_of_update(rel, modify->mapping, &named);
 	List	   *columns;
 	const Bitmapset *read;
+	List	   *decoded;
 
 	if (modify->mode != HTABLE_WRITE_TRANSACTION)
 		htable_refuse_conflict_update(modify, htable_blind_upsert_obstacle(modify, conflict->state, returning));
@@ -124,8 +125,8 @@ begin_update(HtableModify *modify, const ModifyTable *plan, List *returning)
 	modify->insert->fetched_qualifiers = htable_modify_needed_values(modify, read);
 	if (modify->apply == NULL)
 		return;
-	conflict->decoder = htable_unplanned_decoder(modify->mapping, read != NULL ? htable_columns_list(read) :
-												 htable_stored_attnos(modify->mapping));
+	decoded = read != NULL ? htable_columns_list(read) : htable_stored_attnos(modify->mapping);
+	conflict->decoder = htable_unplanned_decoder(modify->mapping, decoded);
 	conflict->decoder->target = update->change->target;
 	conflict->decoder->store = update->change->store;
 	conflict->decoder->suggests_repair = true;
@@ -233,10 +234,11 @@ find_row_with_same_key(HtableModify *modify, TupleTableSlot *proposed)
 {
 	HtableConflict *conflict = modify->insert->conflict;
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, proposed);
-	rc_row	   *row = conflict->nrows > 0 ?
-		bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order) : NULL;
+	rc_row	   *row = NULL;
 	int			one = 1;
 
+	if (conflict->nrows > 0)
+		row = bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order);
 	if (modify->insert->does_select)
 		row = reserve_and_read_row(modify, key);
 	else if (row == NULL || htable_route_has_changed(modify, key))
@@ -258,9 +260,12 @@ static bool
 decode_conflicting_row(HtableModify *modify, TupleTableSlot *proposed)
 {
 	HtableConflict *conflict = modify->insert->conflict;
-	const rc_row *row = modify->insert->arbiter != NULL ? htable_arbiter_find_conflict(modify, proposed) :
-		find_row_with_same_key(modify, proposed);
+	const rc_row *row;
 
+	if (modify->insert->arbiter != NULL)
+		row = htable_arbiter_find_conflict(modify, proposed);
+	else
+		row = find_row_with_same_key(modify, proposed);
 	if (row == NULL)
 		return false;
 	/* As in a local table, only DO SELECT without a lock may return a row that the statement has written. */
@@ -389,7 +394,9 @@ do_select(HtableModify *modify, TupleTableSlot *proposed)
 	}
 	htable_rowlock_end_reservation(modify->insert);
 	ExecMaterializeSlot(conflict->existing);
-	return existing_row_qualifies(modify, proposed) ? conflict->existing : NULL;
+	if (!existing_row_qualifies(modify, proposed))
+		return NULL;
+	return conflict->existing;
 }
 
 bool
@@ -407,8 +414,10 @@ htable_conflict_resolve(HtableModify *modify, TupleTableSlot *proposed, TupleTab
 		evaluate_merge_action_values(modify, proposed, true);
 		htable_modify_check_row(modify, proposed);
 	}
-	if (found)
-		*result = modify->insert->does_select ? do_select(modify, proposed) : do_update(modify, proposed);
+	if (found && modify->insert->does_select)
+		*result = do_select(modify, proposed);
+	else if (found)
+		*result = do_update(modify, proposed);
 	/* The executor would fire AFTER INSERT triggers for every row returned to it, including an existing one. */
 	if (conflict->has_after_insert_triggers)
 		modify->relinfo->ri_TrigDesc->trig_insert_after_row = !found;

@@ -63,13 +63,15 @@ static HtableModify *
 modify_of_row(ModifyTableState *state, TupleTableSlot *slot)
 {
 	ResultRelInfo *relinfo = state->resultRelInfo;
+	HtableModify *modify;
 
 	if (AttributeNumberIsValid(state->mt_resultOidAttno))
 		relinfo = ExecLookupResultRelByOid(state, DatumGetObjectId(junk_value(slot, state->mt_resultOidAttno)), false,
 										   false);
-	return relinfo->ri_FdwRoutine != NULL && htable_is_ours(relinfo->ri_FdwRoutine) &&
-		!relinfo->ri_usesFdwDirectModify && ((HtableModify *) relinfo->ri_FdwState)->change->rechecks ?
-		relinfo->ri_FdwState : NULL;
+	if (relinfo->ri_FdwRoutine == NULL || !htable_is_ours(relinfo->ri_FdwRoutine) || relinfo->ri_usesFdwDirectModify)
+		return NULL;
+	modify = relinfo->ri_FdwState;
+	return modify->change->rechecks ? modify : NULL;
 }
 
 /* Returns the subplan's next row, or NULL, and describes it in *row. */
@@ -77,11 +79,18 @@ static TupleTableSlot *
 take_from_subplan(CurrentRows *rows, Candidate *row)
 {
 	MemoryContext caller = MemoryContextSwitchTo(rows->state->ps.state->es_query_cxt);
-	TupleTableSlot *slot = rows->has_ended ? NULL : rows->next_row(outerPlanState(rows->state));
+	TupleTableSlot *slot = NULL;
 
+	if (!rows->has_ended)
+		slot = rows->next_row(outerPlanState(rows->state));
 	MemoryContextSwitchTo(caller);
 	rows->has_ended = TupIsNull(slot);
-	*row = (Candidate) {rows->has_ended ? NULL : modify_of_row(rows->state, slot)};
+	if (rows->has_ended)
+	{
+		*row = (Candidate) {NULL};
+		return NULL;
+	}
+	*row = (Candidate) {modify_of_row(rows->state, slot)};
 	if (row->modify != NULL)
 	{
 		const HtableChange *change = row->modify->change;
@@ -94,7 +103,7 @@ take_from_subplan(CurrentRows *rows, Candidate *row)
 		if (row->stored.reader == NULL)
 			row->modify = NULL;
 	}
-	return rows->has_ended ? NULL : slot;
+	return slot;
 }
 
 /* ModifyTable's expressions expect the subplan's kind of slot. */
@@ -180,8 +189,10 @@ reread_stale_rows(CurrentRows *rows, Candidate *first)
 		row->reread = bsearch(&row->stored.key, found, n, sizeof(rc_row), htable_bytes_order);
 		row->read_at = now;
 	}
-	rows->batch_rows = has_memory_left(rows) ? Min(rows->batch_rows * BATCH_GROWTH, rows->max_batch_rows) :
-		Max(rows->batch_rows / 2, 1);
+	if (has_memory_left(rows))
+		rows->batch_rows = Min(rows->batch_rows * BATCH_GROWTH, rows->max_batch_rows);
+	else
+		rows->batch_rows = Max(rows->batch_rows / 2, 1);
 }
 
 /* ---- locking and rechecking ---- */
@@ -190,9 +201,9 @@ reread_stale_rows(CurrentRows *rows, Candidate *first)
 static bool
 sets_new_key(const HtableModify *modify, TupleTableSlot *slot)
 {
-	foreach_int(number, modify->change->assigned)
+	foreach_int(attnum, modify->change->assigned)
 	{
-		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), number - 1);
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), attnum - 1);
 		const HtableColumn *column = htable_mapping_column(modify->mapping, att->attnum);
 		NullableDatum old;
 		NullableDatum new;
@@ -201,9 +212,10 @@ sets_new_key(const HtableModify *modify, TupleTableSlot *slot)
 			continue;
 		old.value = GetAttributeByNum(DatumGetHeapTupleHeader(junk_value(slot, modify->change->row_attno)), att->attnum,
 									  &old.isnull);
-		new.value = slot_getattr(slot, foreach_current_index(number) + 1, &new.isnull);
-		if (old.isnull || new.isnull ? old.isnull != new.isnull :
-			!datum_image_eq(old.value, new.value, att->attbyval, att->attlen))
+		new.value = slot_getattr(slot, foreach_current_index(attnum) + 1, &new.isnull);
+		if (old.isnull != new.isnull)
+			return true;
+		if (!old.isnull && !datum_image_eq(old.value, new.value, att->attbyval, att->attlen))
 			return true;
 	}
 	return false;
@@ -257,7 +269,9 @@ lock_and_recheck(CurrentRows *rows, Candidate *row, TupleTableSlot *slot)
 			slot = begin_batch(rows, row, slot);
 		reread_stale_rows(rows, row);
 	}
-	return row->reread != NULL ? recheck(rows, row, slot, lock_mode) : slot;
+	if (row->reread == NULL)
+		return slot;
+	return recheck(rows, row, slot, lock_mode);
 }
 
 static TupleTableSlot *
@@ -300,10 +314,12 @@ htable_current_rows_begin(ModifyTableState *state, HtableModify *modify, int pla
 	const ModifyTable *plan = (ModifyTable *) state->ps.plan;
 	PlanState  *subplan = outerPlanState(state);
 	HtableChange *change = modify->change;
+	bool		buffers_whole_rows = modify->mode == HTABLE_WRITE_TRANSACTION &&
+		modify->mapping->options->shape == HTABLE_SHAPE_ROW;
 	CurrentRows *rows;
 
 	change->rechecks = htable_enable_recheck && change->store != NULL && !IsolationUsesXactSnapshot() &&
-		modify->mode == HTABLE_WRITE_TRANSACTION && modify->mapping->options->shape == HTABLE_SHAPE_ROW;
+		buffers_whole_rows;
 	if (!change->rechecks)
 		return;
 	change->assigned = modify->operation == CMD_UPDATE ? list_nth(plan->updateColnosLists, place) : NIL;
@@ -312,7 +328,10 @@ htable_current_rows_begin(ModifyTableState *state, HtableModify *modify, int pla
 	rows = palloc_object(CurrentRows);
 	*rows = (CurrentRows) {.state = state,.next_row = subplan->ExecProcNodeReal,.batch_rows = 1};
 	/* A partition that its foreign-data wrapper modifies directly passes its RETURNING rows outside the slot. */
-	rows->max_batch_rows = may_run_ahead && bms_is_empty(plan->fdwDirectModifyPlans) ? MAX_BATCH_ROWS : 1;
+	if (may_run_ahead && bms_is_empty(plan->fdwDirectModifyPlans))
+		rows->max_batch_rows = MAX_BATCH_ROWS;
+	else
+		rows->max_batch_rows = 1;
 	rows->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw current rows", ALLOCSET_DEFAULT_SIZES);
 	htable_registry_add(modify->estate->es_query_cxt, &statements, subplan, rows);
 	ExecSetExecProcNode(subplan, next_current_row);

@@ -27,7 +27,9 @@ htable_modify_find_family(HtableModify *modify, rc_bytes name)
 												 htable_session_connect_timeout(connection), &err);
 		modify->families_asked = true;
 	}
-	return modify->families != NULL ? htable_families_find(modify->families, name) : NULL;
+	if (modify->families == NULL)
+		return NULL;
+	return htable_families_find(modify->families, name);
 }
 
 static void refuse_expired_row(const HtableModify *modify, const HtableRow *row,
@@ -108,5 +110,7 @@ htable_versions_kept_despite_ttl(HtableModify *modify, const HtableRow *row, rc_
 	if (row->timestamp < 0 || row->timestamp >= clock - MIN_FAMILY_TTL_MS)
 		return INT_MAX;
 	family = htable_modify_find_family(modify, family_name);
-	return timestamp_exceeds_family_ttl(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
+	if (!timestamp_exceeds_family_ttl(family, row->timestamp, clock))
+		return INT_MAX;
+	return family->min_versions;
 }

@@ -20,7 +20,9 @@ htable_float_key_columns(const HtableMapping *mapping)
 {
 	List	   *columns = NIL;
 
-	for (int i = 0; i < mapping->nkeys && mapping->options->shape == HTABLE_SHAPE_ROW; i++)
+	if (mapping->options->shape != HTABLE_SHAPE_ROW)
+		return NIL;
+	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		Oid			type = getBaseType(mapping->keys[i].column->typid);
 
@@ -79,15 +81,15 @@ refuse_if_other_sign_key_exists(HtableModify *modify, TupleTableSlot *row, rc_by
 	for (uint64 signs = 1; signs < (UINT64CONST(1) << Min(list_length(signed_parts), 63)); signs++)
 	{
 		rc_bytes	twin = own;
-		const ListCell *lc;
 
 		CHECK_FOR_INTERRUPTS();
-		foreach(lc, signed_parts)
-			twin = row_key_with_value(modify, row, lfirst(lc),
-									  copysign(column_value_as_double(row, lfirst(lc)),
-											   (signs >> foreach_current_index(lc)) & 1 ? -1 : 1));
-		if (!rc_bytes_equal(twin, own) &&
-			htable_modify_read(modify, &twin, 1)->ncells > 0)
+		foreach_ptr(const HtableColumn, column, signed_parts)
+		{
+			double		sign = (signs >> foreach_current_index(column)) & 1 ? -1 : 1;
+
+			twin = row_key_with_value(modify, row, column, copysign(column_value_as_double(row, column), sign));
+		}
+		if (!rc_bytes_equal(twin, own) && htable_modify_read(modify, &twin, 1)->ncells > 0)
 			refuse_ambiguous_float_key(modify, "A row has an equal key with a negative zero or NaN, "
 									   "which is another row key in HBase.");
 	}
@@ -123,8 +125,9 @@ check_zero_and_nan_key_parts(HtableModify *modify, TupleTableSlot *proposed, Lis
 	ExecCopySlot(row, proposed);
 	foreach_ptr(const HtableColumn, column, signed_parts)
 	{
-		if (!rc_bytes_equal(own, row_key_with_value(modify, row, column,
-													column_value_as_double(row, column) == 0 ? 0.0 : get_float8_nan())))
+		double		standard = column_value_as_double(row, column) == 0 ? 0.0 : get_float8_nan();
+
+		if (!rc_bytes_equal(own, row_key_with_value(modify, row, column, standard)))
 			refuse_ambiguous_float_key(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, "
 														"which equals a value with another row key.",
 														column->name));

@@ -18,9 +18,13 @@ refuse_bulk_load(const HtableModify *modify, const char *reason)
 static void
 refuse_map_or_ttl_column(const HtableModify *modify, const HtableColumn *column)
 {
-	refuse_bulk_load(modify, psprintf(column->kind == HTABLE_COLUMN_MAP ?
-									  "Column \"%s\" is a map, which replaces cells that are not known beforehand." :
-									  "Column \"%s\" gives cells a TTL of their own.", column->name));
+	const char *reason;
+
+	if (column->kind == HTABLE_COLUMN_MAP)
+		reason = psprintf("Column \"%s\" is a map, which replaces cells that are not known beforehand.", column->name);
+	else
+		reason = psprintf("Column \"%s\" gives cells a TTL of their own.", column->name);
+	refuse_bulk_load(modify, reason);
 }
 
 /* Does the relation have a trigger or rule on UPDATE, and does the role lack the privileges of its owner? */
@@ -28,8 +32,9 @@ static bool
 would_bypass_update_triggers(Relation rel, Oid role)
 {
 	bool		guards = htable_has_user_trigger(rel, TRIGGER_TYPE_UPDATE, false);
+	int			nrules = rel->rd_rules != NULL ? rel->rd_rules->numLocks : 0;
 
-	for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
+	for (int i = 0; i < nrules; i++)
 		guards = guards || rel->rd_rules->rules[i]->event == CMD_UPDATE;
 	return guards && !has_privs_of_role(role, rel->rd_rel->relowner);
 }
@@ -84,8 +89,9 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 	{
 		const HtableColumn *column = mapping->columns[i];
 
-		if (column != NULL && (column->kind == HTABLE_COLUMN_MAP || column == mapping->ttl) &&
-			(bms_is_member(column->attnum, named) || TupleDescAttr(desc, i)->atthasdef))
+		if (column == NULL || (column->kind != HTABLE_COLUMN_MAP && column != mapping->ttl))
+			continue;
+		if (bms_is_member(column->attnum, named) || TupleDescAttr(desc, i)->atthasdef)
 			refuse_map_or_ttl_column(modify, column);
 	}
 	check_role_may_overwrite_rows(modify);
@@ -117,8 +123,7 @@ htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 void
 htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
 {
-	rc_cell    *kept = row->assumed_nulls != NULL ?
-		palloc(sizeof(rc_cell) * bms_num_members(row->assumed_nulls)) : NULL;
+	rc_cell    *kept = NULL;
 	HtableBulkRow bulk = {
 		.userid = modify->userid,
 		.key = row->key,
@@ -126,10 +131,11 @@ htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row, const rc
 		.is_version = modify->mapping->options->shape != HTABLE_SHAPE_ROW,
 		.markers = deletes,.nmarkers = ndeletes,
 		.cells = row->cells,.ncells = row->ncells,
-		.nulls = row->cells + row->ncells,.nnulls = row->nnulls,
-		.kept = kept
+		.nulls = row->cells + row->ncells,.nnulls = row->nnulls
 	};
 
+	if (row->assumed_nulls != NULL)
+		bulk.kept = kept = palloc(sizeof(rc_cell) * bms_num_members(row->assumed_nulls));
 	htable_route_check_first_row(modify);
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{

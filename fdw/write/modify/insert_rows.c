@@ -141,8 +141,11 @@ send_row_as_plain_put(HtableModify *modify, HtableRow *row)
 	rc_mutation put = {RC_PUT, row->cells, row->ncells, row->ttl};
 	rc_action	action = {.row = row->key,.mutations = &put,.nmutations = 1,.resend = row->timestamp >= 0};
 
-	for (int i = 0; i < row->ncells && row->timestamp >= 0; i++)
-		row->cells[i].timestamp = row->timestamp;
+	if (row->timestamp >= 0)
+	{
+		for (int i = 0; i < row->ncells; i++)
+			row->cells[i].timestamp = row->timestamp;
+	}
 	htable_route_check_first_row(modify);
 	htable_sender_send(modify->apply->sender, &modify->listener, 0, &action);
 	modify->added++;
@@ -350,14 +353,19 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 	 */
 	if (!modify->sentinel.exists)
 		htable_apply_flush(modify->apply);
-	for (int i = 0; i < n && !insert->does_nothing; i++)
-		htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
+	if (!insert->does_nothing)
+	{
+		for (int i = 0; i < n; i++)
+			htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
+	}
 	while (n > 0)
 	{
-		int			some = insert->does_nothing ? reserve_locks_on_leading_keys(modify, order, n) : n;
+		int			nlocked = n;
 
-		htable_insert_find_conflicts(modify, order, some, states);
-		for (int i = 0; i < some; i++)
+		if (insert->does_nothing)
+			nlocked = reserve_locks_on_leading_keys(modify, order, n);
+		htable_insert_find_conflicts(modify, order, nlocked, states);
+		for (int i = 0; i < nlocked; i++)
 		{
 			if (insert->is_skipped[order[i]])
 				continue;
@@ -366,8 +374,8 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 			write_row_by_write_mode(modify, order[i], &states[order[i]]);
 		}
 		htable_rowlock_end_reservation(insert);
-		order += some;
-		n -= some;
+		order += nlocked;
+		n -= nlocked;
 	}
 }
 

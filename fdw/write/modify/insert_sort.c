@@ -45,9 +45,9 @@ plan_depends_on_function(const PlannedStmt *statement, Oid function)
 {
 	uint32		hash = GetSysCacheHashValue1(PROCOID, ObjectIdGetDatum(function));
 
-	foreach_ptr(PlanInvalItem, item, statement->invalItems)
+	foreach_ptr(PlanInvalItem, dependency, statement->invalItems)
 	{
-		if (item->cacheId == PROCOID && item->hashValue == hash)
+		if (dependency->cacheId == PROCOID && dependency->hashValue == hash)
 			return true;
 	}
 	return false;
@@ -83,7 +83,9 @@ has_volatile_check(Relation rel)
 {
 	const TupleConstr *constraints = RelationGetDescr(rel)->constr;
 
-	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
+	if (constraints == NULL)
+		return false;
+	for (int i = 0; i < constraints->num_check; i++)
 	{
 		if (contain_volatile_functions(stringToNode(constraints->check[i].ccbin)))
 			return true;
@@ -127,12 +129,16 @@ htable_may_regroup_rows(HtableModify *modify)
 	if (insert->waits_for_each_row || htable_insert_locks_more_cells(modify))
 		return false;
 	obstacle = regrouping_obstacle(modify);
-	if (obstacle != NULL)
-		ereport(DEBUG1,
-				(errmsg_internal("htable_fdw: INSERT keeps the order of its rows"),
-				 errdetail_internal("%s", obstacle)));
-	insert->regrouping = obstacle == NULL ? HTABLE_REGROUPING_ALLOWED : HTABLE_REGROUPING_REFUSED;
-	return obstacle == NULL;
+	if (obstacle == NULL)
+	{
+		insert->regrouping = HTABLE_REGROUPING_ALLOWED;
+		return true;
+	}
+	ereport(DEBUG1,
+			(errmsg_internal("htable_fdw: INSERT keeps the order of its rows"),
+			 errdetail_internal("%s", obstacle)));
+	insert->regrouping = HTABLE_REGROUPING_REFUSED;
+	return false;
 }
 
 /* ---- the sort ---- */

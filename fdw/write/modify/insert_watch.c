@@ -165,7 +165,9 @@ end_batches_of_table(Oid relid, CommandId command)
 void
 htable_end_batches_before_query(const PlannedStmt *statement, CommandId command)
 {
-	foreach_ptr(const RangeTblEntry, table, command > FirstCommandId ? statement->rtable : NIL)
+	if (command == FirstCommandId)
+		return;
+	foreach_ptr(const RangeTblEntry, table, statement->rtable)
 	{
 		rc_bytes	key = htable_bytes_view(&table->relid, sizeof(Oid));
 		HtableKeyEntry *use;

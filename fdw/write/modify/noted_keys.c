@@ -34,7 +34,9 @@ htable_may_note_keys_of_statement(const HtableModify *modify, const ModifyTable 
 	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
 	bool		is_checked_by_run = plan != NULL && plan->canSetTag;
 
-	for (int i = 0; !is_checked_by_run && triggers != NULL && i < triggers->numtriggers; i++)
+	if (is_checked_by_run || triggers == NULL)
+		return htable_enable_deferred_unique_check;
+	for (int i = 0; i < triggers->numtriggers; i++)
 	{
 		const Trigger *trigger = &triggers->triggers[i];
 

@@ -129,11 +129,13 @@ make_conditional_put(HtableDirect *direct, rc_action *action)
 	HtableDirectOverwrite *overwrite = (HtableDirectOverwrite *) direct;
 	const HtableTest *test = direct->test != NULL ? htable_filterplan_narrow_to_equalities(direct->test) : NULL;
 	rc_mutation *put;
+	bool		is_untested_put_with_marker;
 
 	if (overwrite->isnull || (direct->test != NULL && test == NULL) || !encode_put_for_all_rows(direct, &put))
 		return false;
 	action->mutations = put;
-	overwrite->lookup_tests_marker = put->ncells > 1 && direct->test == NULL && htable_enable_projection &&
+	is_untested_put_with_marker = put->ncells > 1 && direct->test == NULL;
+	overwrite->lookup_tests_marker = is_untested_put_with_marker && htable_enable_projection &&
 		direct->nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES && table_has_several_families(direct->modify);
 	action->condition = make_put_condition(direct, test, put);
 	if (overwrite->lookup_tests_marker || htable_write_may_change_encoding(direct->column))
@@ -171,11 +173,13 @@ static bool
 is_skipped_or_suspect(void *ctx, int i, const rc_row *row)
 {
 	const HtableDirect *direct = ((RowKeyLookup *) ctx)[i].direct;
+	bool		cell_is_suspect;
 
-	return !row_passes_predicates(direct, row) ||
-		((((const HtableDirectOverwrite *) direct)->has_sent_put ||
-		  (may_delete_cell(direct) && !direct->modify->mapping->has_marker)) &&
-		 rc_net_find_stored(row, direct->column->family, direct->column->qualifier) != NULL);
+	if (!row_passes_predicates(direct, row))
+		return true;
+	cell_is_suspect = ((const HtableDirectOverwrite *) direct)->has_sent_put ||
+		(may_delete_cell(direct) && !direct->modify->mapping->has_marker);
+	return cell_is_suspect && rc_net_find_stored(row, direct->column->family, direct->column->qualifier) != NULL;
 }
 
 static void
@@ -255,7 +259,9 @@ change_proves_row_exists(const HtableMapping *mapping, const rc_netrow *net)
 		if (net->cells[i].value.data != NULL && htable_mapping_reads_family(mapping, net->cells[i].family))
 			return true;
 	}
-	for (size_t i = 0; i < net->ncompared && !rc_netrow_has_writes(net); i++)
+	if (rc_netrow_has_writes(net))
+		return false;
+	for (size_t i = 0; i < net->ncompared; i++)
 	{
 		if (net->compared[i].value.data != NULL && htable_mapping_reads_family(mapping, net->compared[i].family))
 			return true;
@@ -307,14 +313,19 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 			unchanged[get.nkeys++] = keys[i];
 	}
 	get.used = modify->change->used;
-	get.no_values = direct->test == NULL;
-	get.but_values_of = direct->column->codec->canonical &&
-		!(((HtableDirectOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
-		NIL : list_make1((void *) &direct->column->qualifier);
 	if (direct->test != NULL)
 	{
 		get.but_values_of = htable_modify_needed_values(modify, modify->change->target->read);
 		get.no_values = get.but_values_of != NIL;
+	}
+	else
+	{
+		const HtableCodec *codec = direct->column->codec;
+		bool		writes_null_form = ((HtableDirectOverwrite *) direct)->isnull && codec->null_form.len > 0;
+
+		get.no_values = true;
+		if (!codec->canonical || writes_null_form)
+			get.but_values_of = list_make1((void *) &direct->column->qualifier);
 	}
 	/* COMMIT looks several changes up again, so they need no delete markers now. */
 	get.raw = modify->mode != HTABLE_WRITE_TRANSACTION || (n == 1 && htable_pending_change_count() == 0);

@@ -17,19 +17,19 @@ void
 htable_packed_cell_add(const HtableMapping *mapping, List **cells, HtableColumn *column)
 {
 	HtablePackedCell *cell = NULL;
-	ListCell   *lc;
 
-	foreach(lc, *cells)
+	foreach_ptr(HtablePackedCell, known, *cells)
 	{
-		if (((HtablePackedCell *) lfirst(lc))->first->packed_with == column->packed_with)
-			cell = lfirst(lc);
+		if (known->first->packed_with == column->packed_with)
+			cell = known;
 	}
 	if (cell == NULL)
 	{
 		cell = palloc0_object(HtablePackedCell);
 		cell->first = column;
 		cell->positioned = htable_positioned_columns(mapping, column);
-		cell->elements = cell->positioned != NIL ? ((HtableColumn *) llast(cell->positioned))->element : 0;
+		if (cell->positioned != NIL)
+			cell->elements = ((HtableColumn *) llast(cell->positioned))->element;
 		*cells = lappend(*cells, cell);
 	}
 	cell->columns = lappend(cell->columns, column);
@@ -44,7 +44,9 @@ htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mo
 	bool		may_erase = mapping->options->local_definition != NULL && mapping->options->former_columns != NULL;
 	bool		is_atomic = mode == HTABLE_WRITE_TRANSACTION && mapping->options->exclusive && htable_enable_exclusive;
 
-	for (int attnum = 1; attnum <= mapping->natts && may_erase && !is_atomic; attnum++)
+	if (is_atomic)
+		return may_erase;
+	for (int attnum = 1; attnum <= mapping->natts && may_erase; attnum++)
 	{
 		HeapTuple	tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(mapping->relid), Int16GetDatum(attnum));
 
@@ -58,20 +60,20 @@ htable_may_erase_dropped_values(const HtableMapping *mapping, HtableWriteMode mo
 bool
 htable_has_other_writable_table(const HtableMapping *mapping)
 {
-	foreach_oid(oid, htable_foreign_tables_naming(mapping->serverid, mapping->table_name))
+	foreach_oid(relid, htable_foreign_tables_naming(mapping->serverid, mapping->table_name))
 	{
-		if (oid != mapping->relid && htable_is_writable(oid))
+		if (relid != mapping->relid && htable_is_writable(relid))
 			return true;
 	}
 	return false;
 }
 
-/* Opens the cell that was read, if any, and returns the number of elements to write. */
+/* Opens the cell that was read, and returns the number of elements to write. */
 static int
 open_stored_cell(const HtableMapping *mapping, const HtablePackedCell *cell, rc_bytes key, const rc_cell *stored,
 				 rc_phoenix_row *old)
 {
-	if (stored != NULL && !rc_phoenix_row_open(old, stored->value))
+	if (!rc_phoenix_row_open(old, stored->value))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_BINARY_REPRESENTATION),
 				 errmsg("row of foreign table \"%s\" cannot be updated", mapping->relname),
@@ -79,7 +81,7 @@ open_stored_cell(const HtableMapping *mapping, const HtablePackedCell *cell, rc_
 						   htable_key_show(mapping, key),
 						   htable_show_bytes((const char *) stored->family.data, stored->family.len),
 						   htable_show_bytes((const char *) stored->qualifier.data, stored->qualifier.len))));
-	return stored != NULL ? Max(cell->elements, (int) rc_phoenix_row_last(old)) : cell->elements;
+	return Max(cell->elements, (int) rc_phoenix_row_last(old));
 }
 
 /* Sets the elements of the written columns that are not NULL.  `old` is the stored cell, or NULL. */
@@ -207,14 +209,22 @@ rc_bytes
 htable_packed_cell_encode(const HtableMapping *mapping, const HtablePackedCell *cell, TupleTableSlot *slot,
 						  const HtableStoredRow *stored, bool erases_dropped)
 {
-	const rc_cell *before = stored != NULL ?
-		htable_rowstore_cell(stored, cell->first->family, cell->first->qualifier) : NULL;
-	rc_phoenix_row old;
-	int			n = open_stored_cell(mapping, cell, before != NULL ? stored->key : (rc_bytes) {0}, before, &old);
-	rc_bytes   *elements = palloc0_array(rc_bytes, n);
+	const rc_cell *before = NULL;
+	rc_phoenix_row opened;
+	rc_phoenix_row *old = NULL;
+	int			n = cell->elements;
+	rc_bytes   *elements;
 
-	encode_columns(mapping, cell, slot, before != NULL ? &old : NULL, elements);
-	return join_elements(mapping, cell, before != NULL ? &old : NULL, n, elements, erases_dropped);
+	if (stored != NULL)
+		before = htable_rowstore_cell(stored, cell->first->family, cell->first->qualifier);
+	if (before != NULL)
+	{
+		old = &opened;
+		n = open_stored_cell(mapping, cell, stored->key, before, old);
+	}
+	elements = palloc0_array(rc_bytes, n);
+	encode_columns(mapping, cell, slot, old, elements);
+	return join_elements(mapping, cell, old, n, elements, erases_dropped);
 }
 
 rc_bytes
@@ -267,7 +277,9 @@ columns_with_dropped_elements(const HtableMapping *mapping)
 		if (mapping->columns[i] != NULL)
 			columns = lappend(columns, mapping->columns[i]);
 	}
-	return mapping->is_packed ? list_concat(columns, mapping->dropped_elements) : columns;
+	if (mapping->is_packed)
+		columns = list_concat(columns, mapping->dropped_elements);
+	return columns;
 }
 
 /* Could writing this element move that of another table from its position, or change its width? */
@@ -276,8 +288,9 @@ may_shift_element(const HtableColumn *written, const HtableColumn *other)
 {
 	if (other->position == 0 || written->element > other->element)
 		return false;
-	return written->element < other->element ? written->position == 0 :
-		written->position != other->position || written->codec->width != other->codec->width;
+	if (written->element < other->element)
+		return written->position == 0;
+	return written->position != other->position || written->codec->width != other->codec->width;
 }
 
 /*
@@ -300,7 +313,9 @@ overwrites_element(const HtableMapping *writer, const List *written, CmdType ope
 		/* Padding for a dropped element, which has no attribute number, would erase a column's value. */
 		has_this_element |= column->element == other->element && (column->attnum != 0 || other->attnum == 0);
 	}
-	return has_elements ? operation == CMD_INSERT && !has_this_element : htable_column_is_in_marker(writer, other);
+	if (!has_elements)
+		return htable_column_is_in_marker(writer, other);
+	return operation == CMD_INSERT && !has_this_element;
 }
 
 /* Any role can declare a packed table.  One of a role that could not drop the writer neither refuses nor delays it. */
@@ -310,14 +325,16 @@ check_against_packed_table(const HtableMapping *writer, CmdType operation, Oid r
 	bool		refuses = has_privs_of_role(htable_owner_of_relation(relid), htable_owner_of_relation(writer->relid));
 	const List *written = columns_with_dropped_elements(writer);
 	const HtableMapping *packed;
+	const List *packed_columns = NIL;
 
 	if (refuses)
 		LockRelationOid(relid, AccessShareLock);
 	else if (!ConditionalLockRelationOid(relid, AccessShareLock))
 		return;
 	packed = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	foreach_ptr(const HtableColumn, column,
-				packed != NULL && packed->options->exclusive ? columns_with_dropped_elements(packed) : NIL)
+	if (packed != NULL && packed->options->exclusive)
+		packed_columns = columns_with_dropped_elements(packed);
+	foreach_ptr(const HtableColumn, column, packed_columns)
 	{
 		if (!htable_column_is_packed(column) || !overwrites_element(writer, written, operation, column))
 			continue;

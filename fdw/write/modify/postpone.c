@@ -124,7 +124,7 @@ htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
 {
 	HtableChange *change = modify->change;
 	rc_netrow	net = {.ncells = 0};
-	const char *gap;
+	const char *gap = NULL;
 	bool		at_risk;
 
 	/* Triggers and RETURNING of the timestamp need each row written before the next one comes. */
@@ -135,12 +135,17 @@ htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
 	at_risk = may_need_multi_cell_condition(change->target) &&
 		!htable_session_options(modify->apply->connection)->weak_write_check;
 	if (change->one_cell == HTABLE_ONE_CELL_UNDECIDED)
-		change->one_cell = (at_risk || change->target->values) && htable_server_tests_only_one_cell(modify, row->key) ?
-			HTABLE_ONE_CELL_YES : HTABLE_ONE_CELL_NO;
+	{
+		if ((at_risk || change->target->values) && htable_server_tests_only_one_cell(modify, row->key))
+			change->one_cell = HTABLE_ONE_CELL_YES;
+		else
+			change->one_cell = HTABLE_ONE_CELL_NO;
+	}
 	if (!at_risk || change->one_cell == HTABLE_ONE_CELL_NO)
 		return;
 	htable_rely_on_row(modify, row, false, &net);
-	gap = net.ncompared > 0 ? htable_choose_one_cell_condition(&net, NULL).gap : NULL;
+	if (net.ncompared > 0)
+		gap = htable_choose_one_cell_condition(&net, NULL).gap;
 	if (gap == NULL && !can_postpone)
 		gap = "The statement writes row by row, and a later row may depend on a NULL or on several cells.";
 	if (gap != NULL && htable_server_tests_only_one_cell(modify, row->key))

@@ -60,8 +60,11 @@ htableIsForeignRelUpdatable(Relation rel)
 	htable_refuse_outdated_arbiter(RelationGetRelid(rel));
 	mapping = htable_mapping_try(RelationGetRelid(rel));
 	if (mapping == NULL)
-		return !htable_is_file_table(RelationGetRelid(rel)) && htable_table_options(RelationGetRelid(rel))->updatable ?
-			events : 0;
+	{
+		if (htable_is_file_table(RelationGetRelid(rel)) || !htable_table_options(RelationGetRelid(rel))->updatable)
+			return 0;
+		return events;
+	}
 	if (!mapping->options->updatable || why_table_is_not_writable(mapping, &hint) != NULL)
 		return 0;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
@@ -148,10 +151,15 @@ htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot)
 		ExecWithCheckOptions(modify->policy, relinfo, slot, estate);
 	if (RelationGetDescr(rel)->constr != NULL)
 		ExecConstraints(relinfo, slot, estate);
-	if (modify->operation == CMD_INSERT && rel->rd_rel->relispartition &&
-		(relinfo->ri_RootResultRelInfo == NULL ||
-		 (relinfo->ri_TrigDesc != NULL && relinfo->ri_TrigDesc->trig_insert_before_row)))
-		ExecPartitionCheck(relinfo, slot, estate, true);
+	if (modify->operation == CMD_INSERT && rel->rd_rel->relispartition)
+	{
+		bool		is_routed = relinfo->ri_RootResultRelInfo != NULL;
+		bool		has_before_trigger = relinfo->ri_TrigDesc != NULL && relinfo->ri_TrigDesc->trig_insert_before_row;
+
+		/* A routed row belongs to this partition, unless a trigger has changed it since. */
+		if (!is_routed || has_before_trigger)
+			ExecPartitionCheck(relinfo, slot, estate, true);
+	}
 	/* The executor checks views only after the row has been sent, which is too late. */
 	if (relinfo->ri_WithCheckOptions != NIL)
 		ExecWithCheckOptions(WCO_VIEW_CHECK, relinfo, slot, estate);
@@ -187,7 +195,9 @@ htable_modify_batch_size(const HtableModify *modify)
 {
 	if (modify->mapping->options->batch_size > 0)
 		return modify->mapping->options->batch_size;
-	return modify->apply != NULL ? htable_session_batch_rows(modify->apply->connection) : HTABLE_LEAST_BATCH;
+	if (modify->apply == NULL)
+		return HTABLE_LEAST_BATCH;
+	return htable_session_batch_rows(modify->apply->connection);
 }
 
 bool

@@ -68,12 +68,18 @@ observer_in_relation(Relation rel)
 	const TupleConstr *constr = RelationGetDescr(rel)->constr;
 	List	   *expressions = NIL;
 
-	for (int i = 0; constr != NULL && i < constr->num_check; i++)
-		expressions = lappend(expressions, stringToNode(constr->check[i].ccbin));
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	if (constr != NULL)
 	{
-		if (rel->trigdesc->triggers[i].tgqual != NULL)
-			expressions = lappend(expressions, stringToNode(rel->trigdesc->triggers[i].tgqual));
+		for (int i = 0; i < constr->num_check; i++)
+			expressions = lappend(expressions, stringToNode(constr->check[i].ccbin));
+	}
+	if (rel->trigdesc != NULL)
+	{
+		for (int i = 0; i < rel->trigdesc->numtriggers; i++)
+		{
+			if (rel->trigdesc->triggers[i].tgqual != NULL)
+				expressions = lappend(expressions, stringToNode(rel->trigdesc->triggers[i].tgqual));
+		}
 	}
 	return htable_observer_in_expression((Node *) expressions);
 }
@@ -131,8 +137,10 @@ obstacle_in_unique_indexes(const HtableModify *modify, const ModifyTable *plan)
 		if (!definition->is_unique)
 			continue;
 		/* A plain EXPLAIN has not opened the indexes. */
-		index = modify->indexes != NULL ? modify->indexes->indexes[i].index :
-			htable_make_own_index(modify->mapping, definition, &ignored);
+		if (modify->indexes != NULL)
+			index = modify->indexes->indexes[i].index;
+		else
+			index = htable_make_own_index(modify->mapping, definition, &ignored);
 		if (index != NULL && !values_are_foreseeable(modify, plan, index))
 			return psprintf("The new values of unique index \"%s\" are not known in advance.", definition->name);
 	}
@@ -186,7 +194,8 @@ peek_row(Source *source)
 		TupleTableSlot *slot = source->next_row(outerPlanState(source->state));
 
 		source->has_ended = TupIsNull(slot);
-		source->peeked = source->has_ended ? NULL : slot;
+		if (!source->has_ended)
+			source->peeked = slot;
 	}
 	return source->peeked;
 }
@@ -215,7 +224,9 @@ peek_relation(Source *source)
 	if (relinfo->ri_FdwRoutine == NULL || !htable_is_ours(relinfo->ri_FdwRoutine))
 		return NULL;
 	modify = relinfo->ri_FdwState;
-	return modify->insert->returning != NULL && !modify->insert->is_watched ? modify : NULL;
+	if (modify->insert->returning == NULL || modify->insert->is_watched)
+		return NULL;
+	return modify;
 }
 
 /* Adds a row to the batch, as ExecInsert would pass it to the relation. */

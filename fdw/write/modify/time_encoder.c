@@ -12,6 +12,7 @@ take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
 {
 	Datum		value = slot->tts_values[column->attnum - 1];
 	int64		ms;
+	int64		start = row->timestamp >= 0 ? row->timestamp : HTABLE_FIRST_INFINITE_MS;
 	int64		end;
 
 	if (slot->tts_isnull[column->attnum - 1])
@@ -39,7 +40,7 @@ take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
 	 * HBase adds the TTL to the cell's time, and takes the cell as expired if the sum overflows
 	 * (ScanQueryMatcher.isCellTTLExpired).  A cell that outlives all times needs no TTL.
 	 */
-	if (!pg_add_s64_overflow(row->timestamp >= 0 ? row->timestamp : HTABLE_FIRST_INFINITE_MS, ms, &end))
+	if (!pg_add_s64_overflow(start, ms, &end))
 		row->ttl = ms;
 }
 
@@ -47,18 +48,25 @@ take_ttl(const HtableColumn *column, TupleTableSlot *slot, HtableRow *row)
 static int64
 timestamp_of(const HtableColumn *column, Datum value)
 {
-	TimestampTz moment = column->typid == INT8OID ? 0 : DatumGetTimestampTz(value);
-	int64		ms = column->typid == INT8OID ? DatumGetInt64(value) : htable_instant_floor(moment);
+	int64		ms;
 
-	if (column->typid != INT8OID && TIMESTAMP_NOT_FINITE(moment))
-		ereport(ERROR,
-				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
-				 errmsg("cells cannot have an infinite timestamp, as in column \"%s\"", column->name)));
-	if (column->typid != INT8OID && moment % 1000 != 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
-				 errmsg("HBase keeps timestamps in milliseconds, column \"%s\" has more digits", column->name),
-				 errhint("Round the value, or declare the column with a precision of 3.")));
+	if (column->typid == INT8OID)
+		ms = DatumGetInt64(value);
+	else
+	{
+		TimestampTz moment = DatumGetTimestampTz(value);
+
+		ms = htable_instant_floor(moment);
+		if (TIMESTAMP_NOT_FINITE(moment))
+			ereport(ERROR,
+					(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+					 errmsg("cells cannot have an infinite timestamp, as in column \"%s\"", column->name)));
+		if (moment % 1000 != 0)
+			ereport(ERROR,
+					(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+					 errmsg("HBase keeps timestamps in milliseconds, column \"%s\" has more digits", column->name),
+					 errhint("Round the value, or declare the column with a precision of 3.")));
+	}
 	if (ms < 0 || ms == RC_TIMESTAMP_LATEST)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),

@@ -29,11 +29,15 @@ trigger_events_of(const PlannedStmt *statement, bool is_partitioned)
 	if (statement->hasModifyingCTE || !IsA(statement->planTree, ModifyTable))
 		return HTABLE_ALL_TRIGGER_EVENTS;
 	plan = (const ModifyTable *) statement->planTree;
+	if (plan->operation == CMD_INSERT && plan->onConflictAction == ONCONFLICT_UPDATE)
+		return TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE;
 	if (plan->operation == CMD_INSERT)
-		return TRIGGER_TYPE_INSERT | (plan->onConflictAction == ONCONFLICT_UPDATE ? TRIGGER_TYPE_UPDATE : 0);
+		return TRIGGER_TYPE_INSERT;
 	if (plan->operation == CMD_DELETE)
 		return TRIGGER_TYPE_DELETE;
-	return plan->operation == CMD_UPDATE && !is_partitioned ? TRIGGER_TYPE_UPDATE : HTABLE_ALL_TRIGGER_EVENTS;
+	if (plan->operation == CMD_UPDATE && !is_partitioned)
+		return TRIGGER_TYPE_UPDATE;
+	return HTABLE_ALL_TRIGGER_EVENTS;
 }
 
 static bool
@@ -56,18 +60,21 @@ may_have_triggers(Oid relid)
 static bool
 has_trigger_for_events(Oid relid, int events)
 {
-	Relation	rel = may_have_triggers(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
+	Relation	rel;
+	int			ntriggers;
 	bool		found = false;
 
-	if (rel == NULL)
+	if (!may_have_triggers(relid) || (rel = try_relation_open(relid, AccessShareLock)) == NULL)
 		return false;
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers && !found; i++)
+	ntriggers = rel->trigdesc != NULL ? rel->trigdesc->numtriggers : 0;
+	for (int i = 0; i < ntriggers && !found; i++)
 	{
 		const Trigger *trigger = &rel->trigdesc->triggers[i];
+		bool		is_before_statement = TRIGGER_FOR_BEFORE(trigger->tgtype) && !TRIGGER_FOR_ROW(trigger->tgtype);
 
-		found = (trigger->tgtype & events) != 0 &&
-			(TRIGGER_FOR_ROW(trigger->tgtype) || !TRIGGER_FOR_BEFORE(trigger->tgtype)) &&
-			RI_FKey_trigger_type(trigger->tgfoid) != RI_TRIGGER_FK &&
+		if ((trigger->tgtype & events) == 0 || is_before_statement)
+			continue;
+		found = RI_FKey_trigger_type(trigger->tgfoid) != RI_TRIGGER_FK &&
 			!(events == TRIGGER_TYPE_INSERT && htable_trigger_is_of_fkey(trigger));
 	}
 	relation_close(rel, AccessShareLock);
@@ -81,16 +88,19 @@ htable_statement_has_triggers(EState *estate)
 	{
 		bool		is_partitioned = rte->relkind == RELKIND_PARTITIONED_TABLE;
 		int			events;
+		List	   *relids;
 
 		if (rte->rtekind != RTE_RELATION || rte->rellockmode != RowExclusiveLock)
 			continue;
 		events = trigger_events_of(estate->es_plannedstmt, is_partitioned);
 		/* The range table does not list the partitions that rows are routed to. */
-		foreach_oid(oid,
-					is_partitioned && (events & TRIGGER_TYPE_INSERT) ? find_all_inheritors(rte->relid, NoLock, NULL) :
-					list_make1_oid(rte->relid))
+		if (is_partitioned && (events & TRIGGER_TYPE_INSERT))
+			relids = find_all_inheritors(rte->relid, NoLock, NULL);
+		else
+			relids = list_make1_oid(rte->relid);
+		foreach_oid(relid, relids)
 		{
-			if (has_trigger_for_events(oid, events))
+			if (has_trigger_for_events(relid, events))
 				return true;
 		}
 	}

@@ -87,8 +87,8 @@ htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan)
 	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
 	Bitmapset  *offsets = NULL;
 
-	foreach_int(onconflictcol, plan->onConflictCols)
-		offsets = bms_add_member(offsets, onconflictcol - FirstLowInvalidHeapAttributeNumber);
+	foreach_int(attnum, plan->onConflictCols)
+		offsets = bms_add_member(offsets, attnum - FirstLowInvalidHeapAttributeNumber);
 	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
 }
 
@@ -100,10 +100,9 @@ refuse_returning_unwritten(const HtableModify *modify, Bitmapset *named, List *r
 	{
 		const HtableColumn *column = modify->mapping->columns[i];
 
-		if (column != NULL &&
-			(column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP) &&
-			!bms_is_member(column->attnum, named) &&
-			htable_returns_column(returning, column->attnum))
+		if (column == NULL || (column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP))
+			continue;
+		if (!bms_is_member(column->attnum, named) && htable_returns_column(returning, column->attnum))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("RETURNING cannot show column \"%s\" of foreign table \"%s\"",
@@ -129,10 +128,8 @@ add_expr_input_column_group(HtableModify *modify, Node *expr, Bitmapset *named, 
 static void
 add_constraint_column_groups(HtableModify *modify, List *conditions, Bitmapset *named)
 {
-	ListCell   *lc;
-
-	foreach(lc, conditions)
-		add_expr_input_column_group(modify, lfirst(lc), named, (ExprInputColumns) {0});
+	foreach_ptr(Node, condition, conditions)
+		add_expr_input_column_group(modify, condition, named, (ExprInputColumns) {0});
 }
 
 /* Sets HtableInsert.unnamed_elements, or raises 0A000 if their values could not be kept. */
@@ -140,6 +137,8 @@ static void
 find_unnamed_elements(HtableModify *modify, const Bitmapset *named)
 {
 	const HtableMapping *mapping = modify->mapping;
+	bool		has_plain_rows = mapping->options->shape == HTABLE_SHAPE_ROW && mapping->timestamp == NULL &&
+		mapping->row_ttl == 0;
 
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -147,8 +146,7 @@ find_unnamed_elements(HtableModify *modify, const Bitmapset *named)
 
 		if (column == NULL || column->element == 0 || bms_is_member(i + 1, named))
 			continue;
-		if (!htable_column_is_packed(column) || modify->mode == HTABLE_WRITE_THROUGH || mapping->timestamp != NULL ||
-			mapping->row_ttl > 0 || mapping->options->shape != HTABLE_SHAPE_ROW)
+		if (!htable_column_is_packed(column) || modify->mode == HTABLE_WRITE_THROUGH || !has_plain_rows)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("the statement must name column \"%s\" of foreign table \"%s\"",
@@ -166,6 +164,7 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	Relation	rel = modify->relinfo->ri_RelationDesc;
 	TupleDesc	desc = RelationGetDescr(rel);
 	List	   *check_options = modify->relinfo->ri_WithCheckOptions;
+	int			nchecks = desc->constr != NULL ? desc->constr->num_check : 0;
 
 	refuse_returning_unwritten(modify, named, returning);
 	find_unnamed_elements(modify, named);
@@ -175,7 +174,7 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 		check_options = linitial(plan->withCheckOptionLists);
 	foreach_node(WithCheckOption, option, check_options)
 		add_constraint_column_groups(modify, (List *) option->qual, named);
-	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
+	for (int i = 0; i < nchecks; i++)
 	{
 		if (compat_check_is_enforced(&desc->constr->check[i]))
 			add_constraint_column_groups(modify, make_ands_implicit(stringToNode(desc->constr->check[i].ccbin)), named);
@@ -203,10 +202,13 @@ written_row_is_read_at(const HtableModify *modify, AttrNumber attnum, List *retu
 
 	foreach_node(WithCheckOption, option, modify->relinfo->ri_WithCheckOptions)
 		exprs = lappend(exprs, option->qual);
-	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
-		exprs = lappend(exprs, stringToNode(constraints->check[i].ccbin));
-	for (int i = 0; constraints != NULL && i < constraints->num_defval; i++)
-		exprs = lappend(exprs, stringToNode(constraints->defval[i].adbin));
+	if (constraints != NULL)
+	{
+		for (int i = 0; i < constraints->num_check; i++)
+			exprs = lappend(exprs, stringToNode(constraints->check[i].ccbin));
+		for (int i = 0; i < constraints->num_defval; i++)
+			exprs = lappend(exprs, stringToNode(constraints->defval[i].adbin));
+	}
 	return htable_returns_column(exprs, attnum);
 }
 
@@ -225,8 +227,9 @@ htable_refuse_stale_records(const HtableModify *modify, const Bitmapset *written
 		{
 			const HtableColumn *other = mapping->columns[j];
 
-			if (j != i && other != NULL && bms_is_member(j + 1, written) && other->kind == record->kind &&
-				rc_bytes_equal(other->family, record->family) && rc_bytes_equal(other->qualifier, record->qualifier) &&
+			if (j == i || other == NULL || !bms_is_member(j + 1, written) || other->kind != record->kind)
+				continue;
+			if (rc_bytes_equal(other->family, record->family) && rc_bytes_equal(other->qualifier, record->qualifier) &&
 				written_row_is_read_at(modify, record->attnum, returning))
 				ereport(ERROR,
 						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -256,13 +259,16 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bi
 
 		for (int attnum = -1; (attnum = bms_next_member(group->unwritten_attnos, attnum)) >= 0;)
 			writes |= !slot->tts_isnull[attnum - 1];
-		for (int attnum = -1; writes && (attnum = bms_next_member(group->unwritten_attnos, attnum)) >= 0;)
+		if (writes)
 		{
-			if (!slot->tts_isnull[attnum - 1])
-				continue;
-			assumed = bms_add_member(assumed, attnum);
-			modify->insert->verifies_assumed_nulls |= modify->mode != HTABLE_WRITE_BULK ||
-				htable_mapping_column(modify->mapping, attnum)->kind == HTABLE_COLUMN_MAP;
+			for (int attnum = -1; (attnum = bms_next_member(group->unwritten_attnos, attnum)) >= 0;)
+			{
+				if (!slot->tts_isnull[attnum - 1])
+					continue;
+				assumed = bms_add_member(assumed, attnum);
+				modify->insert->verifies_assumed_nulls |= modify->mode != HTABLE_WRITE_BULK ||
+					htable_mapping_column(modify->mapping, attnum)->kind == HTABLE_COLUMN_MAP;
+			}
 		}
 		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
 		if (!writes && group->generated > 0 && htable_mapping_column(modify->mapping, group->generated)->element > 0)
@@ -277,11 +283,11 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot, Bi
 		assumed = bms_add_members(assumed, *kept_elements);
 	else
 		modify->insert->verifies_assumed_nulls |= *kept_elements != NULL;
-	foreach_ptr(ExprInputColumns, columns,
-				modify->mapping->options->shape == HTABLE_SHAPE_ROW ? modify->insert->column_groups : NIL)
+	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW)
+		return assumed;
+	foreach_ptr(const ExprInputColumns, group, modify->insert->column_groups)
 	{
-		for (int attnum = -1;
-			 (attnum = bms_next_member(columns->unwritten_attnos, attnum)) >= 0;)
+		for (int attnum = -1; (attnum = bms_next_member(group->unwritten_attnos, attnum)) >= 0;)
 			htable_encoder_set_cleared(modify->insert->encoder, attnum, is_timed && bms_is_member(attnum, assumed) &&
 									   htable_mapping_column(modify->mapping, attnum)->missing.data == NULL);
 	}
@@ -319,12 +325,15 @@ complete_packed_cells(const HtableMapping *mapping, HtableRow *row, const rc_row
 	for (int attnum = -1; (attnum = bms_next_member(columns, attnum)) >= 0;)
 	{
 		const HtableColumn *column = htable_mapping_column(mapping, attnum);
-		const rc_cell *old = htable_column_repeats_cell(column) ? NULL :
-			rc_net_find_stored(stored, column->family, column->qualifier);
-		rc_cell    *new = old != NULL ? &row->cells[htable_row_find(row, column->family, column->qualifier)] : NULL;
+		const rc_cell *old;
+		rc_cell    *new;
 
-		if (new == NULL)
+		if (htable_column_repeats_cell(column))
 			continue;
+		old = rc_net_find_stored(stored, column->family, column->qualifier);
+		if (old == NULL)
+			continue;
+		new = &row->cells[htable_row_find(row, column->family, column->qualifier)];
 		new->value = htable_packed_cell_complete(mapping, column, row, new->value, old);
 		htable_check_cell_size(mapping->table_name, mapping, row->key, new->family, new->qualifier, new->value.len);
 	}
@@ -333,27 +342,35 @@ complete_packed_cells(const HtableMapping *mapping, HtableRow *row, const rc_row
 void
 htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, const rc_row *stored)
 {
-	int64		since = modify->mapping->row_ttl > 0 ?
-		Max(htable_row_now(PG_INT64_MAX) - modify->mapping->row_ttl, 0) : 0;
+	int64		since = 0;
 	Bitmapset  *read = bms_union(row->assumed_nulls, row->kept_elements);
 	HtableCompared *compared = palloc(sizeof(HtableCompared) * bms_num_members(read));
 	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * bms_num_members(row->assumed_nulls));
 	rc_netrow  *assumed = row->assumed = palloc(sizeof(rc_netrow));
 
+	if (modify->mapping->row_ttl > 0)
+		since = Max(htable_row_now(PG_INT64_MAX) - modify->mapping->row_ttl, 0);
 	*assumed = (rc_netrow) {.compared = compared,.scopes = scopes};
 	for (int attnum = -1; (attnum = bms_next_member(read, attnum)) >= 0;)
 	{
 		const HtableColumn *column = htable_mapping_column(modify->mapping, attnum);
 		const rc_cell *cell = rc_net_find_stored(stored, column->family, column->qualifier);
+		bool		violates_assumption;
 
 		if (column->kind == HTABLE_COLUMN_MAP)
+		{
 			scopes[assumed->nscopes++] = htable_map_scope(column, stored->cells, (int) stored->ncells, since);
+			violates_assumption = scopes[assumed->nscopes - 1].nknown > 0;
+		}
 		else
+		{
 			compared[assumed->ncompared++] = (HtableCompared) {
 				column->family, column->qualifier, cell != NULL ? cell->value : (rc_bytes) {NULL, 0}, since
 			};
-		if (column->kind == HTABLE_COLUMN_MAP ? scopes[assumed->nscopes - 1].nknown > 0 :
-			cell != NULL && bms_is_member(attnum, row->assumed_nulls) && cell_has_value(column, cell))
+			violates_assumption = cell != NULL && bms_is_member(attnum, row->assumed_nulls) &&
+				cell_has_value(column, cell);
+		}
+		if (violates_assumption)
 			htable_upsert_refuse_stored_value(modify, row, column);
 	}
 	complete_packed_cells(modify->mapping, row, stored);

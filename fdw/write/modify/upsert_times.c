@@ -27,11 +27,12 @@ void
 htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker)
 {
 	const HtableRow *row = &modify->insert->rows.rows[row_index];
+	rc_bytes	family = row->ncells > 0 ? row->cells->family : htable_text_bytes("");
 	const char *hint;
 
 	htable_sender_halt(modify->apply->sender);
-	hint = htable_hint_for_backdated_write(modify->apply, modify->mapping->options->delete_timestamp,
-										   row->ncells > 0 ? row->cells->family : htable_text_bytes(""), NULL, marker);
+	hint = htable_hint_for_backdated_write(modify->apply, modify->mapping->options->delete_timestamp, family, NULL,
+										   marker);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot backdate a row of foreign table \"%s\" that was deleted at a later time",
@@ -68,8 +69,9 @@ is_same_column(const rc_cell *a, const rc_cell *b)
 static bool
 marker_covers_column(const rc_cell *marker, const rc_cell *cell)
 {
-	return marker->type == RC_CELL_DELETE_FAMILY ? rc_bytes_equal(marker->family, cell->family) :
-		marker->type == RC_CELL_DELETE_COLUMN && is_same_column(marker, cell);
+	if (marker->type == RC_CELL_DELETE_FAMILY)
+		return rc_bytes_equal(marker->family, cell->family);
+	return marker->type == RC_CELL_DELETE_COLUMN && is_same_column(marker, cell);
 }
 
 /*
@@ -84,9 +86,11 @@ put_is_superseded(const HtableModify *modify, const rc_row *raw, const rc_cell *
 	{
 		if (cell->type != RC_CELL_PUT || (int64) cell->timestamp < time)
 			continue;
-		if ((cell->timestamp <= marker->timestamp && marker_covers_column(marker, cell)) ||
-			(modify->mapping->options->shape == HTABLE_SHAPE_ROW && is_same_column(cell, put)) ||
-			(marker->type == RC_CELL_DELETE_COLUMN && cell->timestamp == marker->timestamp + 1))
+		if (cell->timestamp <= marker->timestamp && marker_covers_column(marker, cell))
+			return true;
+		if (modify->mapping->options->shape == HTABLE_SHAPE_ROW && is_same_column(cell, put))
+			return true;
+		if (marker->type == RC_CELL_DELETE_COLUMN && cell->timestamp == marker->timestamp + 1)
 			return true;
 	}
 	return false;
@@ -101,11 +105,12 @@ may_lack_version_above_marker(HtableModify *modify, const rc_row *raw, const rc_
 	for (const rc_cell *cell = raw->cells; cell < raw->cells + raw->ncells; cell++)
 	{
 		const HtableFamily *family = htable_modify_find_family(modify, cell->family);
+		int			max_versions = family != NULL ? Min(family->max_versions, MAX_VERSIONS_READ) : 1;
 
 		if (cell > raw->cells && !is_same_column(cell - 1, cell))
 			above = 0;
 		above += cell->type == RC_CELL_PUT && cell->timestamp > marker->timestamp;
-		if (above >= (family != NULL ? Min(family->max_versions, MAX_VERSIONS_READ) : 1))
+		if (above >= max_versions)
 			return true;
 	}
 	return false;
@@ -155,11 +160,12 @@ compare_with_recent_cells(void *ctx, int key, const rc_row *raw)
 		HtableRow  *row = &modify->insert->rows.rows[lookup->row_indexes[i]];
 
 		if (!row->has_own_time)
-			row->timestamp = next;
-		for (int m = 0; m < list_length(markers) && row->has_own_time; m++)
 		{
-			const rc_cell *marker = list_nth(markers, m);
-
+			row->timestamp = next;
+			continue;
+		}
+		foreach_ptr(const rc_cell, marker, markers)
+		{
 			if ((int64) marker->timestamp >= row->timestamp &&
 				htable_markers_have_delete_time(modify->apply, modify->mapping->options->delete_timestamp,
 												marker->family))
@@ -185,7 +191,10 @@ htable_upsert_check_recent_cells(HtableModify *modify, const int *order, int n)
 		if (!htable_upsert_needs_recent_cells(modify, row) ||
 			(!row->has_own_time && !htable_row_has_clock_timestamp(get.table_name, row->key)))
 			continue;
-		get.time_from = Min(get.time_from, row->has_own_time ? row->timestamp : lookup.now - RC_MAX_CLOCK_SKEW_MS);
+		if (row->has_own_time)
+			get.time_from = Min(get.time_from, row->timestamp);
+		else
+			get.time_from = Min(get.time_from, lookup.now - RC_MAX_CLOCK_SKEW_MS);
 		if (get.nkeys == 0 || !rc_bytes_equal(keys[get.nkeys - 1], row->key))
 			keys[get.nkeys++] = row->key;
 		lookup.row_indexes[nrows++] = order[i];
