@@ -95,7 +95,9 @@ htable_renewal_last_failure(void)
 	SpinLockAcquire(&failures->mutex);
 	failure = *own_or_oldest_failure();
 	SpinLockRelease(&failures->mutex);
-	return failure.database == MyDatabaseId ? failure : (HtableRenewalFailure) {0};
+	if (failure.database != MyDatabaseId)
+		return (HtableRenewalFailure) {0};
+	return failure;
 }
 
 /* ---- when a renewal is due ---- */
@@ -120,9 +122,10 @@ htable_is_snapshot_of_backup(const char *name)
 static bool
 needs_renewal(const HtableBackupEvent *event)
 {
-	return (event->kind == HTABLE_EVENT_GAP || event->kind == HTABLE_EVENT_ATTEMPT) &&
-		(event->gap == NULL ||
-		 (strcmp(event->gap, HTABLE_GAP_OF_THROUGH) != 0 && strcmp(event->gap, HTABLE_GAP_OF_SHARED) != 0));
+	if (event->kind != HTABLE_EVENT_GAP && event->kind != HTABLE_EVENT_ATTEMPT)
+		return false;
+	return event->gap == NULL ||
+		(strcmp(event->gap, HTABLE_GAP_OF_THROUGH) != 0 && strcmp(event->gap, HTABLE_GAP_OF_SHARED) != 0);
 }
 
 static bool
@@ -147,7 +150,10 @@ events_call_for_renewal(const List *events)
 		else if (event->kind == HTABLE_EVENT_END && newest != NULL && strcmp(event->backup, newest->backup) == 0)
 			is_due = now - event->logged_at > MAX_BACKUP_AGE;
 		/* A TRUNCATE that has committed makes up for its attempt. */
-		gaps += event->kind == HTABLE_EVENT_TRUNCATE ? -(gaps > 0) : needs_renewal(event);
+		if (event->kind == HTABLE_EVENT_TRUNCATE)
+			gaps = Max(gaps - 1, 0);
+		else if (needs_renewal(event))
+			gaps++;
 	}
 	return newest != NULL && (is_due || gaps > 0) && recent < MAX_RENEWALS_PER_HOUR;
 }
@@ -155,9 +161,12 @@ events_call_for_renewal(const List *events)
 bool
 htable_backup_is_due(void)
 {
-	Relation	base = htable_is_preloaded ? htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL) : NULL;
+	Relation	base;
 	bool		is_due;
 
+	if (!htable_is_preloaded)
+		return false;
+	base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL);
 	if (base == NULL)
 		return false;
 	attach_failures();

@@ -129,7 +129,6 @@ htable_why_base_is_fenced(bool if_promoted)
 	Relation	base = htable_backup_try_open(HTABLE_BACKUP_BASE, AccessShareLock, NULL);
 	const char *identity;
 	Oid			relid;
-	ListCell   *lc;
 
 	if (base == NULL)
 		return NULL;
@@ -138,9 +137,9 @@ htable_why_base_is_fenced(bool if_promoted)
 	table_close(base, AccessShareLock);
 	if (identity != NULL)
 		return htable_why_identity_is_fenced(identity, relid, if_promoted);
-	foreach(lc, htable_marked_tables())
+	foreach_ptr(const HtableIndexedTable, table, htable_marked_tables())
 	{
-		if (is_own(lfirst(lc)))
+		if (is_own(table))
 			return NULL;
 	}
 	return "The database has been restored from a dump without the rows of schema " HTABLE_BACKUP_SCHEMA ".";
@@ -223,11 +222,14 @@ static const char *
 why_former_table_is_fenced(Oid serverid, const char *table_name)
 {
 	const char *reason = htable_why_base_is_fenced(false);
-	Relation	base = reason != NULL ? htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock) : NULL;
-	List	   *events = base != NULL ? htable_backup_events(base, SnapshotSelf) : NIL;
+	Relation	base;
+	List	   *events;
 
-	if (base != NULL)
-		table_close(base, AccessShareLock);
+	if (reason == NULL)
+		return NULL;
+	base = htable_backup_open(HTABLE_BACKUP_BASE, AccessShareLock);
+	events = htable_backup_events(base, SnapshotSelf);
+	table_close(base, AccessShareLock);
 	foreach_ptr(const HtableBackupEvent, event, events)
 	{
 		if (event->kind == HTABLE_EVENT_SNAPSHOT && strcmp(event->table_name, table_name) == 0 &&

@@ -19,8 +19,20 @@ open_for_table(HtableBackupRelation which, Oid serverid, const char *table_name)
 {
 	Relation	table = htable_backup_try_open(which, RowExclusiveLock, NULL);
 
-	return table != NULL || !htable_backup_has_table(serverid, table_name, NULL) ? table :
-		htable_backup_open(which, RowExclusiveLock);
+	if (table == NULL && htable_backup_has_table(serverid, table_name, NULL))
+		table = htable_backup_open(which, RowExclusiveLock);
+	return table;
+}
+
+/* A gap without a table concerns all tables, and one without a cluster the tables of its name on all clusters. */
+static bool
+gap_covers(const HtableBackupEvent *gap, const HtableBackupEvent *other)
+{
+	if (gap->table_name == NULL)
+		return true;
+	if (other->table_name == NULL || strcmp(gap->table_name, other->table_name) != 0)
+		return false;
+	return gap->cluster == 0 || gap->cluster == other->cluster;
 }
 
 /*
@@ -40,9 +52,7 @@ place_gap(Relation base, HtableBackupEvent *gap)
 		if (htable_event_kinds[event->kind].begins_backup)
 			is_open = false;
 		else if (event->kind == HTABLE_EVENT_GAP)
-			is_open |= event->table_name == NULL ||
-				(gap->table_name != NULL && strcmp(event->table_name, gap->table_name) == 0 &&
-				 (event->cluster == 0 || event->cluster == gap->cluster));
+			is_open |= gap_covers(event, gap);
 		if (htable_position_compare(event->position, gap->position) > 0)
 			gap->position = event->position;
 	}
@@ -111,7 +121,10 @@ log_event(Oid serverid, const char *table_name, HtableEventKind kind, const char
 		(base = open_for_table(HTABLE_BACKUP_BASE, serverid, table_name)) == NULL)
 		return (ItemPointerData) {0};
 	event = event_of_table(serverid, table_name, identity, what);
-	event.kind = kind == HTABLE_EVENT_TRUNCATE && event.cluster == 0 ? HTABLE_EVENT_GAP : kind;
+	if (kind == HTABLE_EVENT_TRUNCATE && event.cluster == 0)
+		event.kind = HTABLE_EVENT_GAP;
+	else
+		event.kind = kind;
 	if (event.kind == HTABLE_EVENT_GAP)
 		event.gap = "it was truncated on another cluster";
 	htable_event_insert(base, &event, kind == HTABLE_EVENT_ATTEMPT);
@@ -126,11 +139,14 @@ htable_backup_log_change(HtableConnection *connection, const char *table_name, c
 						 void *what)
 {
 	Oid			serverid = htable_session_server(connection);
-	ItemPointerData attempt = change->gap == NULL ? (ItemPointerData) {0} :
-		log_event(serverid, table_name, HTABLE_EVENT_ATTEMPT, change->gap);
-	Relation	base = ItemPointerIsValid(&attempt) ? htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock) : NULL;
+	ItemPointerData attempt = {0};
+	volatile Relation base = NULL;
 	volatile bool has_begun = false;
 
+	if (change->gap != NULL)
+		attempt = log_event(serverid, table_name, HTABLE_EVENT_ATTEMPT, change->gap);
+	if (ItemPointerIsValid(&attempt))
+		base = htable_backup_open(HTABLE_BACKUP_BASE, RowExclusiveLock);
 	PG_TRY();
 	{
 		htable_master_change(connection, table_name, change, what, &has_begun);

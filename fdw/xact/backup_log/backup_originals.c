@@ -49,12 +49,14 @@ static List *
 read_originals(Oid serverid)
 {
 	const ForeignServer *server = GetForeignServerExtended(serverid, FSV_MISSING_OK);
-	DefElem    *option = server != NULL ? htable_option_given(server->options, OPTION_NAME) : NULL;
-	char	   *text = option != NULL ? pstrdup((const char *) htable_mapping_name(defGetString(option)).data) : NULL;
+	DefElem    *option;
 	char	   *rest;
-	const char *word = text != NULL ? strtok_r(text, "; ", &rest) : NULL;
+	const char *word;
 	List	   *originals = NIL;
 
+	if (server == NULL || (option = htable_option_given(server->options, OPTION_NAME)) == NULL)
+		return NIL;
+	word = strtok_r(pstrdup((const char *) htable_mapping_name(defGetString(option)).data), "; ", &rest);
 	while (word != NULL && (word = strtok_r(NULL, "; ", &rest)) != NULL)
 	{
 		Original   *original = palloc_object(Original);
@@ -156,9 +158,11 @@ static bool
 concerns(const Original *original, Oid serverid, bool of_any_owner)
 {
 	const ForeignServer *lister = GetForeignServerExtended(original->serverid, FSV_MISSING_OK);
-	const ForeignServer *user = lister != NULL ? GetForeignServerExtended(serverid, FSV_MISSING_OK) : NULL;
+	const ForeignServer *user;
 
-	return user != NULL && (of_any_owner || has_privs_of_role(lister->owner, user->owner)) &&
+	if (lister == NULL || (user = GetForeignServerExtended(serverid, FSV_MISSING_OK)) == NULL)
+		return false;
+	return (of_any_owner || has_privs_of_role(lister->owner, user->owner)) &&
 		htable_may_be_on_cluster(serverid, original->cluster);
 }
 
@@ -172,14 +176,12 @@ is_meant(const Original *original, Oid serverid, const char *name, HtableOrigina
 static const Original *
 find_original(Oid serverid, const char *name, HtableOriginalUse use)
 {
-	const ListCell *lc;
-
 	if (htable_is_index_table_name(name))
 		name = htable_indexed_table_name(name);
-	foreach(lc, all_originals())
+	foreach_ptr(const Original, original, all_originals())
 	{
-		if (is_meant(lfirst(lc), serverid, name, use))
-			return lfirst(lc);
+		if (is_meant(original, serverid, name, use))
+			return original;
 	}
 	return NULL;
 }
@@ -196,11 +198,12 @@ find_last_clone(Oid serverid)
 {
 	const Original *last = NULL;
 
-	foreach_ptr(const Original, each, all_originals())
+	foreach_ptr(const Original, original, all_originals())
 	{
-		if (strcmp(each->clone, NO_CLONE) != 0 && concerns(each, serverid, false) &&
-			(last == NULL || last->serverid != serverid || each->serverid == serverid))
-			last = each;
+		if (strcmp(original->clone, NO_CLONE) == 0 || !concerns(original, serverid, false))
+			continue;
+		if (last == NULL || last->serverid != serverid || original->serverid == serverid)
+			last = original;
 	}
 	return last;
 }
@@ -208,7 +211,9 @@ find_last_clone(Oid serverid)
 static const char *
 namespace_of(const char *name)
 {
-	return strchr(name, ':') != NULL ? pnstrdup(name, strcspn(name, ":")) : "default";
+	if (strchr(name, ':') == NULL)
+		return "default";
+	return pnstrdup(name, strcspn(name, ":"));
 }
 
 const char *
@@ -223,8 +228,10 @@ void
 htable_refuse_change_of_original(Oid serverid, const char *table_name, HtableOriginalUse use)
 {
 	const Original *original = find_original(serverid, table_name, use);
-	const Original *last = original == NULL && use == HTABLE_ORIGINAL_ALTER ? find_last_clone(serverid) : NULL;
+	const Original *last = NULL;
 
+	if (original == NULL && use == HTABLE_ORIGINAL_ALTER)
+		last = find_last_clone(serverid);
 	if (unlikely(original != NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -104,17 +104,15 @@ add_owner(const HtableMapping *mapping, Oid writer_server)
 {
 	MemoryContext caller;
 	HtableImageOwner *owner;
-	ListCell   *lc;
 
-	foreach(lc, owners)
+	foreach_ptr(HtableImageOwner, known, owners)
 	{
-		owner = lfirst(lc);
-		if (owner->relid != mapping->relid || owner->writer_server != writer_server ||
-			strcmp(owner->table_name, mapping->table_name) != 0)
+		if (known->relid != mapping->relid || known->writer_server != writer_server ||
+			strcmp(known->table_name, mapping->table_name) != 0)
 			continue;
-		owner->is_salted |= mapping->options->salt_buckets > 0;
-		owner->has_one_cell &= shows_only_packed_cell(mapping);
-		owner->takes_partial_images &= takes_partial_images(mapping);
+		known->is_salted |= mapping->options->salt_buckets > 0;
+		known->has_one_cell &= shows_only_packed_cell(mapping);
+		known->takes_partial_images &= takes_partial_images(mapping);
 		return;
 	}
 	if (owners == NIL)
@@ -161,8 +159,11 @@ List *
 htable_images_before_truncate(HtableConnection *connection, Oid relid)
 {
 	const HtableMapping *truncated = htable_mapping_try(relid);
-	List	   *mappings = truncated != NULL ? tables_needing_images(connection, truncated, AccessExclusiveLock) : NIL;
+	List	   *mappings;
 
+	if (truncated == NULL)
+		return NIL;
+	mappings = tables_needing_images(connection, truncated, AccessExclusiveLock);
 	foreach_ptr(const HtableMapping, mapping, mappings)
 		htable_conflict_with_all_readers(mapping->relid);
 	return mappings;

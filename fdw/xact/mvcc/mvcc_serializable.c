@@ -135,7 +135,9 @@ htable_conflict_with_writer(const HtableImageSet *set, TransactionId xid)
 void
 htable_conflict_with_readers(const HtableImageSet *set, rc_bytes key)
 {
-	for (size_t len = 1; IsolationIsSerializable() && len <= Min(key.len, MAX_PREFIX_BYTES); len++)
+	if (!IsolationIsSerializable())
+		return;
+	for (size_t len = 1; len <= Min(key.len, MAX_PREFIX_BYTES); len++)
 		CheckForSerializableConflictIn(lock_target_of_set(set), NULL, page_of_prefix(set, key.data, len));
 }
 

@@ -108,22 +108,28 @@ htable_mvcc_after_alter_server(const AlterForeignServerStmt *stmt, void (*lock_t
 	const ForeignServer *server = GetForeignServerByName(stmt->servername, false);
 	const DefElem *mvcc = htable_option_given(stmt->options, "mvcc");
 	const DefElem *mode = htable_option_given(stmt->options, "write_mode");
-	bool		may_end = (mvcc != NULL && mvcc->arg != NULL && !htable_option_is_on(mvcc)) ||
-		(mode != NULL && mode->arg != NULL && pg_strcasecmp(strVal(mode->arg), "transaction") != 0);
+	bool		turns_mvcc_off = mvcc != NULL && mvcc->arg != NULL && !htable_option_is_on(mvcc);
+	bool		sets_other_mode = mode != NULL && mode->arg != NULL &&
+		pg_strcasecmp(strVal(mode->arg), "transaction") != 0;
 	List	   *relids = tables_affected_by(stmt, server->serverid);
 	List	   *locked = list_copy(relids);
 	List	   *declarations;
 
 	if (relids == NIL)
 		return;
-	declarations = may_end ? NIL : htable_foreign_tables_of_wrapper(server->serverid);
-	foreach_ptr(const HtableNamingTable, table, declarations)
+	if (turns_mvcc_off || sets_other_mode)
+		lock_tables(locked, AccessExclusiveLock);
+	else
 	{
-		if (list_member_oid(relids, table->relid))
-			locked = list_concat_unique_oid(locked,
-											tables_leaving_images(table->relid, table->table_name, declarations));
+		declarations = htable_foreign_tables_of_wrapper(server->serverid);
+		foreach_ptr(const HtableNamingTable, table, declarations)
+		{
+			if (list_member_oid(relids, table->relid))
+				locked = list_concat_unique_oid(locked,
+												tables_leaving_images(table->relid, table->table_name, declarations));
+		}
+		lock_tables(locked, ShareLock);
 	}
-	lock_tables(locked, may_end ? AccessExclusiveLock : ShareLock);
 	/* More may have been declared during the wait. */
 	declarations = htable_foreign_tables_of_wrapper(server->serverid);
 	foreach_oid(relid, relids)
@@ -211,8 +217,9 @@ htable_indexes_may_be_too_new(Oid relid, const HtableImageSet *rows)
 		return false;
 	writer = HeapTupleHeaderGetXmin(options->t_data);
 	ReleaseSysCache(options);
-	return TransactionIdIsCurrentTransactionId(writer) ? IsolationUsesXactSnapshot() :
-		XidInMVCCSnapshot(writer, rows->snapshot);
+	if (TransactionIdIsCurrentTransactionId(writer))
+		return IsolationUsesXactSnapshot();
+	return XidInMVCCSnapshot(writer, rows->snapshot);
 }
 
 /* ---- conflicts ---- */

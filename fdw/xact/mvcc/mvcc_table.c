@@ -88,8 +88,10 @@ HtableImageSet
 htable_image_set(Oid relid, const char *table_name, HtableImageKeys keys, Snapshot snapshot)
 {
 	uint32		name = hash_bytes((const unsigned char *) table_name, (int) strlen(table_name)) + keys;
-	uint32		slot = murmurhash32(MyDatabaseId) + relid + (keys == HTABLE_IMAGES_OF_DDL ? NUM_SLOTS / 2 : 0);
+	uint32		slot = murmurhash32(MyDatabaseId) + relid;
 
+	if (keys == HTABLE_IMAGES_OF_DDL)
+		slot += NUM_SLOTS / 2;
 	return (HtableImageSet) {(int64) ((uint64) relid << 32 | name), &undo_shared()->slots[slot % NUM_SLOTS], snapshot};
 }
 
@@ -126,7 +128,9 @@ open_undo_table(LOCKMODE mode)
 {
 	Relation	table = try_open_undo_table(mode);
 
-	return table != NULL ? table : htable_require_extension_table(HTABLE_UNDO_TABLE, COLUMN_DATA, mode);
+	if (table == NULL)
+		table = htable_require_extension_table(HTABLE_UNDO_TABLE, COLUMN_DATA, mode);
+	return table;
 }
 
 /* A standby also asks with objects that lack the table. */
@@ -156,12 +160,17 @@ typedef struct UndoScan
 static ScanKeyData
 key_of_bound(rc_bytes key, bool is_start, bool inclusive)
 {
+	Datum		bound = htable_bytes_datum(key);
 	ScanKeyData result;
 
-	ScanKeyInit(&result, COLUMN_KEY, is_start ? (inclusive ? BTGreaterEqualStrategyNumber : BTGreaterStrategyNumber) :
-				(inclusive ? BTLessEqualStrategyNumber : BTLessStrategyNumber),
-				is_start ? (inclusive ? F_BYTEAGE : F_BYTEAGT) : (inclusive ? F_BYTEALE : F_BYTEALT),
-				htable_bytes_datum(key));
+	if (is_start && inclusive)
+		ScanKeyInit(&result, COLUMN_KEY, BTGreaterEqualStrategyNumber, F_BYTEAGE, bound);
+	else if (is_start)
+		ScanKeyInit(&result, COLUMN_KEY, BTGreaterStrategyNumber, F_BYTEAGT, bound);
+	else if (inclusive)
+		ScanKeyInit(&result, COLUMN_KEY, BTLessEqualStrategyNumber, F_BYTEALE, bound);
+	else
+		ScanKeyInit(&result, COLUMN_KEY, BTLessStrategyNumber, F_BYTEALT, bound);
 	return result;
 }
 
@@ -186,7 +195,10 @@ begin_scan(UndoScan *scan, const HtableImageSet *set, rc_range range, LOCKMODE m
 											  htable_open_table_index(scan->table, lengthof(indexed), indexed),
 											  &scan->not_vacuumable, NUM_SCAN_KEYS);
 	scan->index_scan->xs_want_itup = true;
-	restart_scan(scan, start, range.stop.len > 0 ? key_of_bound(range.stop, false, range.stop_inclusive) : start);
+	if (range.stop.len > 0)
+		restart_scan(scan, start, key_of_bound(range.stop, false, range.stop_inclusive));
+	else
+		restart_scan(scan, start, start);
 	scan->slot = table_slot_create(scan->table, NULL);
 }
 
@@ -226,15 +238,18 @@ next_entry(UndoScan *scan, ScanDirection direction)
 static bool
 entry_is_seen(const UndoScan *scan)
 {
-	return TransactionIdIsCurrentTransactionId(scan->xid) ? !scan->set->counts_own :
-		!XidInMVCCSnapshot(scan->xid, scan->set->snapshot);
+	if (TransactionIdIsCurrentTransactionId(scan->xid))
+		return !scan->set->counts_own;
+	return !XidInMVCCSnapshot(scan->xid, scan->set->snapshot);
 }
 
 /* Returns the entry's row, which is valid until the next fetch, or NULL if it is dead. */
 static HeapTuple
 fetch_image(UndoScan *scan)
 {
-	return index_fetch_heap(scan->index_scan, scan->slot) ? ExecFetchSlotHeapTuple(scan->slot, false, NULL) : NULL;
+	if (!index_fetch_heap(scan->index_scan, scan->slot))
+		return NULL;
+	return ExecFetchSlotHeapTuple(scan->slot, false, NULL);
 }
 
 /* Restarts the scan, and moves it to the oldest entry of a key from this place in the order on. */
@@ -320,21 +335,32 @@ read_batch(UndoScan *scan, bool reversed, int steps, HtableImageBatch *batch)
 	for (;; steps--)
 	{
 		bool		has_entry = next_entry(scan, reversed ? BackwardScanDirection : ForwardScanDirection);
-		const bytea *stored = has_entry ? DatumGetByteaPP(column_of_entry(scan, COLUMN_KEY)) : NULL;
 		rc_bytes	current = htable_bytes_view(key.data, key.len);
-		rc_bytes	next = has_entry ? htable_bytes_view(VARDATA_ANY(stored), VARSIZE_ANY_EXHDR(stored)) : current;
-		bool		ends_key = !has_entry || !rc_bytes_equal(next, current);
+		rc_bytes	next = current;
+		bool		ends_key = true;
 		HeapTuple	tuple;
 
+		if (has_entry)
+		{
+			const bytea *stored = DatumGetByteaPP(column_of_entry(scan, COLUMN_KEY));
+
+			next = htable_bytes_view(VARDATA_ANY(stored), VARSIZE_ANY_EXHDR(stored));
+			ends_key = !rc_bytes_equal(next, current);
+		}
 		if (oldest != NULL && (ends_key || is_decided))
 		{
 			if (!add_to_batch(scan, oldest, current, batch, &bytes))
 				return false;
 			oldest = NULL;
 		}
-		if (!has_entry || ((ends_key || is_decided) && (steps <= 0 || bytes >= most_bytes)))
+		if (!has_entry)
 		{
-			batch->last_key = has_entry ? current : (rc_bytes) {0};
+			batch->last_key = (rc_bytes) {0};
+			return true;
+		}
+		if ((ends_key || is_decided) && (steps <= 0 || bytes >= most_bytes))
+		{
+			batch->last_key = current;
 			return true;
 		}
 		if (ends_key)
@@ -376,7 +402,9 @@ htable_images_read(const HtableImageSet *set, rc_range range, bool reversed, int
 	end_scan(&scan, AccessShareLock);
 	if (rc_bytes_equal(batch.last_key, reversed ? range.start : range.stop))
 		batch.last_key.len = 0;
-	return is_complete ? batch : htable_images_read(set, range, reversed, steps);
+	if (!is_complete)
+		return htable_images_read(set, range, reversed, steps);
+	return batch;
 }
 
 const HtableImage *
@@ -387,9 +415,12 @@ htable_first_image(const HtableImageSet *set, rc_range range)
 		HtableImageBatch batch = htable_images_read(set, range, false, steps);
 
 		if (batch.images != NIL)
+		{
 			htable_conflict_with_writers(set, linitial(batch.images));
-		if (batch.images != NIL || batch.last_key.len == 0)
-			return batch.images != NIL ? linitial(batch.images) : NULL;
+			return linitial(batch.images);
+		}
+		if (batch.last_key.len == 0)
+			return NULL;
 		range.start = batch.last_key;
 		range.start_inclusive = false;
 	}
@@ -434,9 +465,12 @@ htable_images_show_change(const HtableImageSet *set, rc_bytes key, bool only_key
 		return false;
 	begin_scan(&scan, set, (rc_range) {key, key, true, true}, AccessShareLock);
 	while (!found && next_entry(&scan, ForwardScanDirection) && !entry_is_seen(&scan))
-		found = (tuple = fetch_image(&scan)) != NULL &&
-			(TransactionIdIsCurrentTransactionId(scan.xid) || TransactionIdDidCommit(scan.xid)) &&
-			(!only_keys || DatumGetBool(column_of_image(&scan, tuple, COLUMN_CHANGES_KEYS)));
+	{
+		if ((tuple = fetch_image(&scan)) == NULL)
+			continue;
+		if (TransactionIdIsCurrentTransactionId(scan.xid) || TransactionIdDidCommit(scan.xid))
+			found = !only_keys || DatumGetBool(column_of_image(&scan, tuple, COLUMN_CHANGES_KEYS));
+	}
 	end_scan(&scan, AccessShareLock);
 	return found;
 }
