@@ -15,7 +15,9 @@ arena_alloc(void *ctx, size_t size)
 static void *
 arena_realloc(void *ctx, void *ptr, size_t size)
 {
-	return ptr == NULL ? arena_alloc(ctx, size) : repalloc_huge(ptr, size);
+	if (ptr == NULL)
+		return arena_alloc(ctx, size);
+	return repalloc_huge(ptr, size);
 }
 
 const rc_host htable_arena = {.alloc = arena_alloc,.realloc = arena_realloc,.free = htable_memory_free};

@@ -170,7 +170,9 @@ wait_queue_lock_mode(int modes)
 		return ExclusiveLock;
 	if (modes & HTABLE_LOCK_SHARE)
 		return RowShareLock;
-	return modes & HTABLE_LOCK_KEY_SHARE ? AccessShareLock : NoLock;
+	if (modes & HTABLE_LOCK_KEY_SHARE)
+		return AccessShareLock;
+	return NoLock;
 }
 
 /* ---- modes ---- */
@@ -284,9 +286,12 @@ grant_lock_unless_conflicting(const HtableLockRequest *request, RowLockSummary *
 {
 	HtableLockResult result = HTABLE_LOCK_GRANTED;
 	bool		found = true;
-	LockedRow  *entry = request->gate != 0 ? dshash_find_or_insert(table.rows, &request->row, &found) :
-		dshash_find(table.rows, &request->row, false);
+	LockedRow  *entry;
 
+	if (request->gate != 0)
+		entry = dshash_find_or_insert(table.rows, &request->row, &found);
+	else
+		entry = dshash_find(table.rows, &request->row, false);
 	if (entry == NULL)
 		return result;
 	if (!found)

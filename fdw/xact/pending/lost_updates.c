@@ -278,14 +278,21 @@ change_conflicts(const ChangedRow *row)
 	bool		conflicts = any_family_conflicts(row, &net->emptied);
 
 	/* A change of the row key deletes all families, and compares all their cells. */
-	for (size_t i = 0; i < net->ncompared && net->emptied.all; i++)
-		conflicts |= family_conflicts(row, net->compared[i].family);
+	if (net->emptied.all)
+	{
+		for (size_t i = 0; i < net->ncompared; i++)
+			conflicts |= family_conflicts(row, net->compared[i].family);
+	}
 	/* An UPDATE may rest on any family that its table declares. */
 	for (size_t i = 0; i < net->nexists; i++)
 		conflicts |= any_family_conflicts(row, &net->exists[i]);
 	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells; cell++)
-		conflicts |= cell->value.data == NULL ? cell_conflicts(row, cell->family, cell->qualifier) :
-			family_conflicts(row, cell->family);
+	{
+		if (cell->value.data == NULL)
+			conflicts |= cell_conflicts(row, cell->family, cell->qualifier);
+		else
+			conflicts |= family_conflicts(row, cell->family);
+	}
 	/* Only an upsert's version takes the place of a value.  An inserted or deleted one concerns just itself. */
 	for (const rc_net_version *version = net->versions; version < net->versions + net->nversions; version++)
 	{
@@ -315,13 +322,17 @@ htable_refuse_lost_update(HtableConnection *connection, const HtablePending *pen
 	has_all_writes = copy_new_writes(row.since);
 	/* The table's ID stands for the rows that a COMMIT could not name. */
 	row.is_unknown = !has_all_writes || count_writes_up_to(table) > row.since;
-	if (change_conflicts(&row))
+	if (!change_conflicts(&row))
+		return;
+	if (has_all_writes)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not serialize access due to concurrent update"),
-				 has_all_writes ? 0 :
-				 errdetail("This server has committed more than %d writes to HBase since the transaction first read "
-						   "table \"%s\", and no longer knows their rows.",
-						   HTABLE_MAX_RECENT_WRITES, htable_host_text(table_name)),
-				 has_all_writes ? 0 : errhint("Use shorter transactions, or READ COMMITTED.")));
+				 errmsg("could not serialize access due to concurrent update")));
+	ereport(ERROR,
+			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			 errmsg("could not serialize access due to concurrent update"),
+			 errdetail("This server has committed more than %d writes to HBase since the transaction first read "
+					   "table \"%s\", and no longer knows their rows.",
+					   HTABLE_MAX_RECENT_WRITES, htable_host_text(table_name)),
+			 errhint("Use shorter transactions, or READ COMMITTED.")));
 }

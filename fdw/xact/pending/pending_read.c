@@ -92,7 +92,9 @@ merge_in_memory_version(const HtablePending *pending, NetChangeAccumulator *sum,
 		return;
 	packed = (rc_bytes) {(const uint8_t *) (version + 1), version->len};
 	/* Copy the change, since the row may be spilled while the reader still uses it. */
-	merge_into_net_change(sum, pending->is_sealed ? packed : htable_bytes_copy(packed), &version->writer_entry->writer);
+	if (!pending->is_sealed)
+		packed = htable_bytes_copy(packed);
+	merge_into_net_change(sum, packed, &version->writer_entry->writer);
 }
 
 /* Looks the key up in a run; returns false if the run has no record for it. */
@@ -110,17 +112,15 @@ find_key_in_run(HtableRun *run, rc_bytes key, HtableRunRecord *record)
 bool
 htable_pending_has(const HtablePending *pending, rc_bytes key, CommandId before)
 {
-	ListCell   *lc;
-
 	if (newest_visible_version(htable_pending_find_row_in_memory(pending, key), before) != NULL)
 		return true;
-	foreach(lc, pending->runs)
+	foreach_ptr(HtableRun, run, pending->runs)
 	{
 		HtableRunRecord record;
 		HtableSpilledVersion head;
 		const uint8_t *bytes;
 
-		if (find_key_in_run(lfirst(lc), key, &record) && visible_spilled_version(record.data, before, &head, &bytes))
+		if (find_key_in_run(run, key, &record) && visible_spilled_version(record.data, before, &head, &bytes))
 			return true;
 	}
 	return false;
@@ -157,16 +157,15 @@ find_recent_changes(const HtablePending *pending, rc_bytes key, CommandId comman
 	const HtablePendingRow *row = htable_pending_find_row_in_memory(pending, key);
 	const HtableVersion *version = row != NULL ? row->newest : NULL;
 	ChangesSinceCommand recent = {command, relid};
-	ListCell   *lc;
 
 	while (version != NULL && record_recent_change(&recent, version->command, &version->writer_entry->writer))
 		version = version->older;
-	foreach(lc, pending->runs)
+	foreach_ptr(HtableRun, run, pending->runs)
 	{
 		HtableRunRecord record;
 		HtableSpilledVersion head;
 
-		if (!find_key_in_run(lfirst(lc), key, &record))
+		if (!find_key_in_run(run, key, &record))
 			continue;
 		for (Size at = 0; at < record.data.len; at += sizeof(head) + head.len)
 		{
@@ -207,13 +206,12 @@ bool
 htable_get_net_change_of_row(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net)
 {
 	NetChangeAccumulator	sum = {.found = false};
-	ListCell   *lc;
 
-	foreach(lc, pending->runs)
+	foreach_ptr(HtableRun, run, pending->runs)
 	{
 		HtableRunRecord record;
 
-		if (find_key_in_run(lfirst(lc), key, &record))
+		if (find_key_in_run(run, key, &record))
 			merge_spilled_version(pending, &sum, record.data, before);
 	}
 	merge_in_memory_version(pending, &sum, htable_pending_find_row_in_memory(pending, key), before);
@@ -247,15 +245,14 @@ static bool
 peek_least_next_key(const HtablePending *pending, int index, rc_bytes *key)
 {
 	rc_bytes	least = {NULL, 0};
-	ListCell   *lc;
 
 	if (index < pending->nrows)
 		least = pending->rows[index]->key;
-	foreach(lc, pending->runs)
+	foreach_ptr(HtableRun, run, pending->runs)
 	{
 		rc_bytes	next;
 
-		if (htable_run_next_key(lfirst(lc), &next) && (least.data == NULL || htable_bytes_compare(next, least) < 0))
+		if (htable_run_next_key(run, &next) && (least.data == NULL || htable_bytes_compare(next, least) < 0))
 			least = next;
 	}
 	if (least.data == NULL)
@@ -271,24 +268,23 @@ htable_pending_read_in_key_order(HtablePending *pending, rc_bytes from, bool inc
 	int			index;
 	int			n = 0;
 	rc_bytes	key;
-	ListCell   *lc;
 
 	htable_pending_sort(pending);
 	index = htable_pending_count_rows_below(pending, pending->nrows, from);
-	foreach(lc, pending->runs)
-		htable_run_seek(lfirst(lc), from);
+	foreach_ptr(HtableRun, run, pending->runs)
+		htable_run_seek(run, from);
 	while (n < max_rows && peek_least_next_key(pending, index, &key))
 	{
 		NetChangeAccumulator	sum = {.found = false};
 
-		foreach(lc, pending->runs)
+		foreach_ptr(HtableRun, run, pending->runs)
 		{
 			HtableRunRecord record;
 
-			if (!htable_run_peek(lfirst(lc), key, &record))
+			if (!htable_run_peek(run, key, &record))
 				continue;
 			merge_spilled_version(pending, &sum, record.data, before);
-			htable_run_advance(lfirst(lc));
+			htable_run_advance(run);
 		}
 		if (index < pending->nrows && rc_bytes_equal(pending->rows[index]->key, key))
 			merge_in_memory_version(pending, &sum, pending->rows[index++], before);
@@ -320,18 +316,20 @@ htable_step_back_in_changed_keys(HtablePending *pending, rc_bytes key)
 {
 	rc_bytes	bound = {(const uint8_t *) "", 0};
 	int			index;
-	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	index = (key.len == 0 ? pending->nrows : htable_pending_count_rows_below(pending, pending->nrows, key)) -
-		CHANGED_ROWS_PER_REVERSE_SCAN_STEP;
+	if (key.len == 0)
+		index = pending->nrows;
+	else
+		index = htable_pending_count_rows_below(pending, pending->nrows, key);
+	index -= CHANGED_ROWS_PER_REVERSE_SCAN_STEP;
 	if (index > 0)
 		bound = pending->rows[index]->key;
-	foreach(lc, pending->runs)
+	foreach_ptr(HtableRun, run, pending->runs)
 	{
 		rc_bytes	other;
 
-		if (htable_run_block_key_before(lfirst(lc), key, &other) && htable_bytes_compare(other, bound) > 0)
+		if (htable_run_block_key_before(run, key, &other) && htable_bytes_compare(other, bound) > 0)
 			bound = other;
 	}
 	return htable_bytes_copy(bound);

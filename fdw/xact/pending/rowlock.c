@@ -216,8 +216,10 @@ grow_group_for_one_more_row(LockGroup *group)
 
 	if (group->nrows < group->max_rows)
 		return;
-	group->rows = group->rows == NULL ? MemoryContextAlloc(TopMemoryContext, sizeof(HtableRowId) * more) :
-		repalloc_huge(group->rows, sizeof(HtableRowId) * more);
+	if (group->rows == NULL)
+		group->rows = MemoryContextAlloc(TopMemoryContext, sizeof(HtableRowId) * more);
+	else
+		group->rows = repalloc_huge(group->rows, sizeof(HtableRowId) * more);
 	group->max_rows = more;
 }
 
@@ -244,8 +246,11 @@ htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes
 static int64
 max_row_locks_per_transaction(bool is_for_key)
 {
-	return Max(MIN_ROW_LOCK_LIMIT_PER_XACT, (int64) max_locks_per_xact * ROW_LOCKS_PER_PG_LOCK_SLOT) *
-		(is_for_key ? 2 : 1) + allowance.borrowed;
+	int64		limit = Max(MIN_ROW_LOCK_LIMIT_PER_XACT, (int64) max_locks_per_xact * ROW_LOCKS_PER_PG_LOCK_SLOT);
+
+	if (is_for_key)
+		limit *= 2;
+	return limit + allowance.borrowed;
 }
 
 static void
@@ -306,7 +311,8 @@ count_rows_locked_by_xact(void)
 	{
 		const LockGroup *group = dlist_container(LockGroup, node, iter.cur);
 
-		n += group->owner == NULL ? group->nrows : 0;
+		if (group->owner == NULL)
+			n += group->nrows;
 	}
 	return n;
 }
@@ -353,10 +359,13 @@ bool
 htable_rowlock_acquire_within(HtableRowId row, int modes, bool is_for_key)
 {
 	bool		is_below_limit = !htable_rowlock_limit_is_reached(is_for_key);
+	LockGroup  *group = NULL;
 
 	attach_and_purge_lock_table();
 	allowance.was_exceeded |= !is_below_limit;
-	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);
+	if (is_below_limit)
+		group = find_or_add_lock_group(NULL);
+	(void) lock_row_for_group(group, row, modes, false);
 	return is_below_limit;
 }
 
@@ -376,9 +385,12 @@ static bool
 lock_without_loan(HtableRowId row, int modes, bool no_wait)
 {
 	bool		is_below_limit = htable_rowlock_has_locks_without_loan();
+	LockGroup  *group = NULL;
 
 	attach_and_purge_lock_table();
-	return lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, no_wait);
+	if (is_below_limit)
+		group = find_or_add_lock_group(NULL);
+	return lock_row_for_group(group, row, modes, no_wait);
 }
 
 void
@@ -433,7 +445,9 @@ htable_lock_row_provisionally(const void *owner, HtableRowId row, int modes, boo
 
 	attach_and_purge_lock_table();
 	group = find_or_add_lock_group(owner);
-	return lock_row_for_group(allows_another_lock(group->nrows, false) ? group : NULL, row, modes, no_wait);
+	if (!allows_another_lock(group->nrows, false))
+		group = NULL;
+	return lock_row_for_group(group, row, modes, no_wait);
 }
 
 void

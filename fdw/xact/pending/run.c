@@ -154,9 +154,11 @@ htable_run_record_count(const HtableRun *run)
 bool
 htable_run_surely_lacks_key(const HtableRun *run, rc_bytes key)
 {
-	return run->nblocks == 0 || htable_bytes_compare(key, run->blocks[0].first_key) < 0 ||
-		htable_bytes_compare(key, run->last_key) > 0 ||
-		(run->filter != NULL && bloom_lacks_element(run->filter, (unsigned char *) key.data, key.len));
+	if (run->nblocks == 0)
+		return true;
+	if (htable_bytes_compare(key, run->blocks[0].first_key) < 0 || htable_bytes_compare(key, run->last_key) > 0)
+		return true;
+	return run->filter != NULL && bloom_lacks_element(run->filter, (unsigned char *) key.data, key.len);
 }
 
 void
@@ -171,11 +173,14 @@ static void
 read_block(HtableRun *run)
 {
 	int64		begin = run->blocks[run->block].offset;
-	int64		end = run->block + 1 < run->nblocks ? run->blocks[run->block + 1].offset :
-		htable_temp_length(run->file);
+	int64		end;
 
 	if (run->is_in_buffer)
 		return;
+	if (run->block + 1 < run->nblocks)
+		end = run->blocks[run->block + 1].offset;
+	else
+		end = htable_temp_length(run->file);
 	resetStringInfo(&run->buffer);
 	enlargeStringInfo(&run->buffer, (int) (end - begin));
 	htable_temp_read(run->file, begin, run->buffer.data, end - begin);
@@ -194,11 +199,14 @@ find_block_for_key(const HtableRun *run, rc_bytes key)
 void
 htable_run_seek(HtableRun *run, rc_bytes key)
 {
-	/* A key past the run's end is common, since runs often cover different key ranges. */
-	int			block = run->nblocks == 0 || htable_bytes_compare(key, run->last_key) > 0 ? run->nblocks :
-		Max(find_block_for_key(run, key), 0);
+	int			block;
 	rc_bytes	next;
 
+	/* A key past the run's end is common, since runs often cover different key ranges. */
+	if (run->nblocks == 0 || htable_bytes_compare(key, run->last_key) > 0)
+		block = run->nblocks;
+	else
+		block = Max(find_block_for_key(run, key), 0);
 	if (run->block != block)
 		go_to_block(run, block);
 	else if (htable_run_next_key(run, &next) && htable_bytes_compare(next, key) > 0)
@@ -214,7 +222,10 @@ htable_run_next_key(const HtableRun *run, rc_bytes *key)
 
 	if (run->block < 0 || run->block >= run->nblocks)
 		return false;
-	*key = run->is_in_buffer ? record_key_at_offset(run, run->read_offset, &head) : run->blocks[run->block].first_key;
+	if (run->is_in_buffer)
+		*key = record_key_at_offset(run, run->read_offset, &head);
+	else
+		*key = run->blocks[run->block].first_key;
 	return true;
 }
 
@@ -246,9 +257,10 @@ htable_run_advance(HtableRun *run)
 bool
 htable_run_block_key_before(const HtableRun *run, rc_bytes key, rc_bytes *bound)
 {
-	int			block = key.len == 0 ? run->nblocks - 1 :
-		HTABLE_COUNT_BELOW(run->blocks, run->nblocks, RunBlock, first_key, key, false) - 1;
+	int			block = run->nblocks - 1;
 
+	if (key.len > 0)
+		block = HTABLE_COUNT_BELOW(run->blocks, run->nblocks, RunBlock, first_key, key, false) - 1;
 	if (block >= 0)
 		*bound = run->blocks[block].first_key;
 	return block >= 0;

@@ -114,13 +114,16 @@ htable_table_unlock(const char *table_name)
 uint64
 htable_wait_for_bulk_loads(const char *table_name, bool wants_epoch)
 {
-	bool		has_no_writers = wants_epoch && acquire_table_lock(table_name, ShareLock, true);
-	uint64		epoch = has_no_writers ? writer_start_counter(table_name) : 0;
+	if (wants_epoch && acquire_table_lock(table_name, ShareLock, true))
+	{
+		uint64		epoch = writer_start_counter(table_name);
 
-	if (!has_no_writers)
-		(void) acquire_table_lock(table_name, RowShareLock, false);
-	release_table_lock(table_name, has_no_writers ? ShareLock : RowShareLock);
-	return epoch;
+		release_table_lock(table_name, ShareLock);
+		return epoch;
+	}
+	(void) acquire_table_lock(table_name, RowShareLock, false);
+	release_table_lock(table_name, RowShareLock);
+	return 0;
 }
 
 void
@@ -177,8 +180,7 @@ compare_by_table_then_mode(const ListCell *a, const ListCell *b)
 void
 htable_table_lock_for_commit(void)
 {
-	LOCKMODE	exclusive_table_mode = htable_pending_total_rows() > htable_max_rows_locked_by_commit() ?
-		ExclusiveLock : ShareLock;
+	bool		locks_each_row = htable_pending_total_rows() <= htable_max_rows_locked_by_commit();
 	List	   *requests = NIL;
 
 	Assert(GetCurrentTransactionNestLevel() == 1);
@@ -189,14 +191,18 @@ htable_table_lock_for_commit(void)
 	}
 	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL;
 		 pending = htable_next_table_with_changes(pending))
-		requests = add_table_lock_request(requests, htable_pending_table_name(pending),
-										  htable_commit_locks_whole_table(pending) ? ExclusiveLock :
-										  htable_commits_unconditionally(pending) ? exclusive_table_mode :
-										  RowExclusiveLock);
+	{
+		LOCKMODE	mode = RowExclusiveLock;
+
+		if (htable_commit_locks_whole_table(pending))
+			mode = ExclusiveLock;
+		else if (htable_commits_unconditionally(pending))
+			mode = locks_each_row ? ShareLock : ExclusiveLock;
+		requests = add_table_lock_request(requests, htable_pending_table_name(pending), mode);
+	}
 	list_sort(requests, compare_by_table_then_mode);
 	foreach_ptr(TableLockRequest, request, requests)
-		(void) acquire_table_lock(request->table_name,
-								  request->mode, false);
+		(void) acquire_table_lock(request->table_name, request->mode, false);
 }
 
 /* ---- consistent reads ---- */
@@ -213,10 +219,9 @@ void
 htable_table_lock_for_reads(const List *table_names)
 {
 	List	   *requests = NIL;
-	ListCell   *lc;
 
-	foreach(lc, table_names)
-		requests = add_table_lock_request(requests, lfirst(lc), RowExclusiveLock);
+	foreach_ptr(const char, table_name, table_names)
+		requests = add_table_lock_request(requests, table_name, RowExclusiveLock);
 	list_sort(requests, compare_by_table_then_mode);
 	foreach_ptr(TableLockRequest, request, requests)
 	{

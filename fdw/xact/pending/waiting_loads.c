@@ -109,12 +109,15 @@ htable_loads_at_subend(int level, bool committed)
 	{
 		BulkLoadSavepoint *savepoint = last_savepoint(load);
 		int			n = list_length(load->savepoints);
+		int			previous_level = 1;
 
 		if (savepoint == NULL || savepoint->level < level)
 			continue;
+		if (n > 1)
+			previous_level = ((BulkLoadSavepoint *) list_nth(load->savepoints, n - 2))->level;
 		if (!committed)
 			htable_temp_truncate(load->rows, savepoint->length);
-		else if (--savepoint->level > (n > 1 ? ((BulkLoadSavepoint *) list_nth(load->savepoints, n - 2))->level : 1))
+		else if (--savepoint->level > previous_level)
 			continue;
 		load->savepoints = list_delete_last(load->savepoints);
 		pfree(savepoint);

@@ -62,7 +62,9 @@ htable_why_table_is_not_exclusive(const HtableMapping *mapping)
 		return "The option \"exclusive\" is off.";
 	if (!htable_enable_exclusive)
 		return "\"htable_fdw.enable_exclusive\" is off.";
-	return mapping->options->shape != HTABLE_SHAPE_ROW ? "The table does not have shape \"row\"." : NULL;
+	if (mapping->options->shape != HTABLE_SHAPE_ROW)
+		return "The table does not have shape \"row\".";
+	return NULL;
 }
 
 HtableChangeOrigin

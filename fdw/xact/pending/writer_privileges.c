@@ -18,6 +18,7 @@ alloc_column_array_for_change(const rc_netrow *net)
 static int
 changed_columns(const rc_netrow *net, const rc_netrow *before, rc_column *columns)
 {
+	size_t		nbefore = before != NULL ? before->ncells : 0;
 	int			n = 0;
 
 	/* A column without a family name stands for the whole table. */
@@ -29,11 +30,11 @@ changed_columns(const rc_netrow *net, const rc_netrow *before, rc_column *column
 	{
 		const rc_net_cell *cell = &net->cells[i];
 
-		while (before != NULL && j < before->ncells &&
+		while (j < nbefore &&
 			   htable_name_compare(before->cells[j].family, before->cells[j].qualifier, cell->family,
 								   cell->qualifier) < 0)
 			j++;
-		if (before != NULL && j < before->ncells && rc_bytes_equal(before->cells[j].family, cell->family) &&
+		if (j < nbefore && rc_bytes_equal(before->cells[j].family, cell->family) &&
 			rc_bytes_equal(before->cells[j].qualifier, cell->qualifier) &&
 			rc_bytes_equal(before->cells[j].value, cell->value))
 			continue;
@@ -101,7 +102,8 @@ htable_check_earlier_writer_acl(HtablePending *pending, rc_bytes key, Oid userid
 	if (row != NULL && row->newest != NULL)
 	{
 		role = row->newest->writer_entry->writer.userid;
-		n = role != userid ? columns_changed_by_last_role(row->newest, &columns) : 0;
+		if (role != userid)
+			n = columns_changed_by_last_role(row->newest, &columns);
 	}
 	else if (pending->runs != NIL &&
 			 htable_pending_read_in_key_order(pending, key, true, HTABLE_NEWEST, 1, &seen) == 1 &&
