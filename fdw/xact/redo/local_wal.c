@@ -71,8 +71,10 @@ htable_commit_record_is_durable(void)
 	if (!waits_for_standby())
 		return true;
 	LWLockAcquire(SyncRepLock, LW_SHARED);
-	confirmed = WalSndCtl->lsn[synchronous_commit == SYNCHRONOUS_COMMIT_REMOTE_WRITE ? SYNC_REP_WAIT_WRITE :
-							   SYNC_REP_WAIT_FLUSH];
+	if (synchronous_commit == SYNCHRONOUS_COMMIT_REMOTE_WRITE)
+		confirmed = WalSndCtl->lsn[SYNC_REP_WAIT_WRITE];
+	else
+		confirmed = WalSndCtl->lsn[SYNC_REP_WAIT_FLUSH];
 	LWLockRelease(SyncRepLock);
 	return confirmed >= XactLastCommitEnd;
 }

@@ -133,8 +133,10 @@ htable_redo_search(void)
 	if (!htable_redo_is_searched(MyDatabaseId) || !shared->all_searched)
 	{
 		/* DROP EXTENSION takes the two locks in this order. */
-		Relation	table = htable_redo_is_searched(MyDatabaseId) ? NULL : htable_redo_open(AccessShareLock);
+		Relation	table = NULL;
 
+		if (!htable_redo_is_searched(MyDatabaseId))
+			table = htable_redo_open(AccessShareLock);
 		(void) htable_redo_lock(HTABLE_REDO_SEARCH_LOCK, true);
 		if (!htable_redo_is_searched(MyDatabaseId))
 			htable_redo_search_own_database();

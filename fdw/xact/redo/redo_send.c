@@ -108,8 +108,10 @@ take_results(HtableRedoSender *sender, rc_bytes table, rc_outcome worst)
 			sender->error = *result->error;
 		if (sender->skips_refused && result->error != NULL && is_refusal(result->error))
 			sender->rest->nrefused += htable_redo_rest_add(sender->rest, table, result->row);
+		else if (result->outcome == RC_FAILED)
+			worst = RC_FAILED;
 		else
-			worst = result->outcome == RC_FAILED ? RC_FAILED : RC_UNKNOWN;
+			worst = RC_UNKNOWN;
 	}
 	return worst;
 }
@@ -159,7 +161,9 @@ await_outcomes(HtableRedoSender *sender, HtableConnection *connection, const rc_
 	do
 		status = rc_writer_flush(sender->writer, &sender->error);
 	while (must_repeat_call(sender, connection, status, &applied));
-	return status != RC_OK ? RC_FAILED : take_results(sender, item->table, worst);
+	if (status != RC_OK)
+		return RC_FAILED;
+	return take_results(sender, item->table, worst);
 }
 
 rc_writer *
@@ -210,9 +214,12 @@ send_until_answered(HtableRedoSender *sender, HtableConnection *connection, cons
 		sender->heard_at = began;
 	for (int losses = 1;; losses++)
 	{
-		rc_outcome	outcome = sender->writer != NULL ? RC_APPLIED : add_actions(sender, connection, item, endpoint);
+		rc_outcome	outcome = RC_APPLIED;
 		int64		spent;
+		int64		time_limit;
 
+		if (sender->writer == NULL)
+			outcome = add_actions(sender, connection, item, endpoint);
 		if (outcome != RC_FAILED)
 			outcome = await_outcomes(sender, connection, item, outcome);
 		spent = htable_session_now(connection) - began;
@@ -221,10 +228,14 @@ send_until_answered(HtableRedoSender *sender, HtableConnection *connection, cons
 			htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_ROWS, endpoint == RC_ENDPOINT_PRESENT);
 		rc_writer_close(sender->writer, outcome == RC_FAILED);
 		sender->writer = NULL;
-		if (outcome != RC_UNKNOWN ||
-			spent_before + spent > (QueryCancelPending || ProcDiePending ? PATIENCE_MS :
-									htable_session_options(connection)->operation_timeout))
+		if (outcome != RC_UNKNOWN)
 			return outcome == RC_APPLIED;
+		if (QueryCancelPending || ProcDiePending)
+			time_limit = PATIENCE_MS;
+		else
+			time_limit = htable_session_options(connection)->operation_timeout;
+		if (spent_before + spent > time_limit)
+			return false;
 		/* A server may reset the connection of an oversized request before its answer can be read. */
 		if (item->change.len > MIN_OVERSIZED_BYTES && losses == MAX_LOST_JOINT_CALLS)
 			endpoint = RC_ENDPOINT_ABSENT;

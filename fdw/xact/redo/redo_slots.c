@@ -94,7 +94,9 @@ find_overlap(const HtableRedoKeys *keys, const rc_read *read)
 		if (keys->ranges[i].table == hash && range_overlaps(&keys->ranges[i], read))
 			return i;
 	}
-	return (keys->whole_tables[hash / 8 % sizeof(keys->whole_tables)] & 1 << hash % 8) != 0 ? keys->nranges : -1;
+	if ((keys->whole_tables[hash / 8 % sizeof(keys->whole_tables)] & 1 << hash % 8) != 0)
+		return keys->nranges;
+	return -1;
 }
 
 static int
@@ -178,7 +180,9 @@ has_abandoned_table(const HtableRedoKeys *keys)
 {
 	for (const HtableRedoSlot *slot = shared->slots; slot < shared->slots + MAX_SLOTS; slot++)
 	{
-		for (int i = 0; slot->is_abandoned && i < slot->keys.nranges; i++)
+		if (!slot->is_abandoned)
+			continue;
+		for (int i = 0; i < slot->keys.nranges; i++)
 		{
 			for (int j = 0; j < keys->nranges; j++)
 			{
@@ -219,7 +223,9 @@ htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool is_abandoned, 
 HtableRedoSlot *
 htable_redo_find_slot(int64 id)
 {
-	for (uint32 i = 0; shared != NULL && i < pg_atomic_read_u32(&shared->nslots); i++)
+	if (shared == NULL)
+		return NULL;
+	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
 	{
 		if (pg_atomic_read_u64(&shared->slots[i].id) == id)
 			return &shared->slots[i];
@@ -271,7 +277,9 @@ htable_redo_failures(int64 id)
 {
 	const HtableRedoSlot *slot = htable_redo_find_slot(id);
 
-	return slot != NULL && slot->failures.id == id ? slot->failures : (HtableRedoFailures) {id};
+	if (slot == NULL || slot->failures.id != id)
+		return (HtableRedoFailures) {id};
+	return slot->failures;
 }
 
 /* ---- locks ---- */

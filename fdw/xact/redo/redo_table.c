@@ -43,9 +43,10 @@ PG_FUNCTION_INFO_V1(htable_refuse_change);
 Datum
 htable_refuse_change(PG_FUNCTION_ARGS)
 {
-	const char *name = CALLED_AS_TRIGGER(fcinfo) ?
-		RelationGetRelationName(((TriggerData *) fcinfo->context)->tg_relation) : "htable_redo";
+	const char *name = "htable_redo";
 
+	if (CALLED_AS_TRIGGER(fcinfo))
+		name = RelationGetRelationName(((TriggerData *) fcinfo->context)->tg_relation);
 	if (!superuser())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("permission denied for table %s", name)));
 	if (strcmp(name, HTABLE_UNDO_TABLE) != 0 && htable_redo_unsent(&(int64) {0}) != NIL)
@@ -63,11 +64,16 @@ htable_refuse_change(PG_FUNCTION_ARGS)
 bool
 htable_redo_may_select(Oid relid, const Bitmapset *columns, Oid role, bool raises)
 {
-	if ((!bms_is_member(COLUMN_KEYS - FirstLowInvalidHeapAttributeNumber, columns) &&
-		 !bms_is_member(COLUMN_ITEMS - FirstLowInvalidHeapAttributeNumber, columns) &&
-		 !bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns)) ||
-		!has_bypassrls_privilege(role) || superuser_arg(role) || has_rolreplication(role) ||
-		strcmp(get_rel_name(relid), "htable_redo") != 0 || !OidIsValid(getExtensionOfObject(RelationRelationId, relid)))
+	bool		reads_contents = bms_is_member(COLUMN_KEYS - FirstLowInvalidHeapAttributeNumber, columns) ||
+		bms_is_member(COLUMN_ITEMS - FirstLowInvalidHeapAttributeNumber, columns) ||
+		bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns);
+
+	if (!reads_contents)
+		return true;
+	if (!has_bypassrls_privilege(role) || superuser_arg(role) || has_rolreplication(role))
+		return true;
+	/* The relation is not the extension's table htable_redo. */
+	if (strcmp(get_rel_name(relid), "htable_redo") != 0 || !OidIsValid(getExtensionOfObject(RelationRelationId, relid)))
 		return true;
 	if (raises)
 		ereport(ERROR,
@@ -170,8 +176,9 @@ htable_redo_obstacle(const HtableRedoHead *head)
 {
 	if (!HTABLE_REDO_FORMAT_IS_KNOWN(head->format))
 		return "The entry has the format of another release.";
-	return head->system != GetSystemIdentifier() || head->database != MyDatabaseId ?
-		"The entry has been copied from another database." : NULL;
+	if (head->system != GetSystemIdentifier() || head->database != MyDatabaseId)
+		return "The entry has been copied from another database.";
+	return NULL;
 }
 
 List *
@@ -180,14 +187,13 @@ htable_redo_unsent(int64 *from)
 	Relation	table = htable_redo_open(AccessShareLock);
 	int64		next = oldest_running_id();
 	List	   *entries = NIL;
-	ListCell   *lc;
 
 	if (table == NULL)
 		return NIL;
-	foreach(lc, read_pieces(table, *from, PG_INT64_MAX, true))
+	foreach_ptr(HeapTupleData, tuple, read_pieces(table, *from, PG_INT64_MAX, true))
 	{
-		entries = lcons(entry_of_last_piece(table, lfirst(lc)), entries);
-		next = Min(next, HEAD_OF((HeapTuple) lfirst(lc))->id);
+		entries = lcons(entry_of_last_piece(table, tuple), entries);
+		next = Min(next, HEAD_OF(tuple)->id);
 	}
 	table_close(table, AccessShareLock);
 	*from = next;
@@ -206,14 +212,15 @@ HtableRedoEntry *
 htable_redo_find(Relation table, int64 id)
 {
 	HeapTuple	found = NULL;
-	ListCell   *lc;
 
-	foreach(lc, table != NULL ? read_pieces(table, id, id, false) : NIL)
+	if (table == NULL)
+		return NULL;
+	foreach_ptr(HeapTupleData, tuple, read_pieces(table, id, id, false))
 	{
-		const HtableRedoHead *head = HEAD_OF((HeapTuple) lfirst(lc));
+		const HtableRedoHead *head = HEAD_OF(tuple);
 
 		if (head->unsent >= 0 && (found == NULL || htable_redo_obstacle(head) == NULL))
-			found = lfirst(lc);
+			found = tuple;
 	}
 	return found != NULL ? entry_of_last_piece(table, found) : NULL;
 }
@@ -221,12 +228,8 @@ htable_redo_find(Relation table, int64 id)
 rc_bytes
 htable_redo_read_piece(Relation table, const HtableRedoEntry *entry, int piece)
 {
-	ListCell   *lc;
-
-	foreach(lc, read_pieces(table, entry->head.id, entry->head.id, false))
+	foreach_ptr(HeapTupleData, tuple, read_pieces(table, entry->head.id, entry->head.id, false))
 	{
-		HeapTuple	tuple = lfirst(lc);
-
 		if (HEAD_OF(tuple)->piece == piece && is_same_entry(HEAD_OF(tuple), &entry->head))
 			return htable_bytes_of_column(table, tuple, COLUMN_ITEMS, SnapshotSelf);
 	}
@@ -259,11 +262,14 @@ htable_redo_tables_of(const HtableRedoEntry *entry)
 	List	   *targets = NIL;
 	rc_journal_item item;
 
-	for (int piece = 0; piece <= entry->head.piece && HTABLE_REDO_FORMAT_IS_KNOWN(entry->head.format); piece++)
+	if (HTABLE_REDO_FORMAT_IS_KNOWN(entry->head.format))
 	{
-		for (rc_bytes items = htable_redo_read_piece(table, entry, piece); rc_journal_next_item(&items, &item);)
-			targets = htable_append_target(targets, &item, caller);
-		MemoryContextReset(CurrentMemoryContext);
+		for (int piece = 0; piece <= entry->head.piece; piece++)
+		{
+			for (rc_bytes items = htable_redo_read_piece(table, entry, piece); rc_journal_next_item(&items, &item);)
+				targets = htable_append_target(targets, &item, caller);
+			MemoryContextReset(CurrentMemoryContext);
+		}
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	table_close(table, AccessShareLock);
@@ -319,37 +325,36 @@ htable_redo_clean_up(Relation table, int64 own_bytes)
 	const HtableRedoHead *sent = NULL;
 	int64		bytes_left = 0;
 	List	   *pieces = NIL;
-	ListCell   *lc;
 
 	if (pg_atomic_read_u32(stored_kb()) < CLEANUP_KB || !htable_redo_lock(HTABLE_REDO_CLEANUP_LOCK, false))
 		return;
 	pg_atomic_write_u32(stored_kb(), 0);
 	htable_push_snapshot_for_toast();
-	foreach(lc, read_pieces(table, 0, PG_INT64_MAX, false))
+	foreach_ptr(HeapTupleData, tuple, read_pieces(table, 0, PG_INT64_MAX, false))
 	{
-		const HtableRedoHead *head = HEAD_OF((HeapTuple) lfirst(lc));
+		const HtableRedoHead *head = HEAD_OF(tuple);
 
 		/* Whoever still holds the entry's lock may mark its tuple again. */
 		if (head->unsent == 0 && htable_redo_lock(head->id, false))
 			htable_redo_unlock((sent = head)->id);
 		/* An entry's last piece goes last, since only that shows the others to be sent. */
 		if (sent != NULL && is_same_entry(sent, head))
-			pieces = lcons(lfirst(lc), pieces);
+			pieces = lcons(tuple, pieces);
 	}
 	sent = NULL;
-	foreach(lc, pieces)
+	foreach_ptr(HeapTupleData, tuple, pieces)
 	{
 		/* The limit is for each entry, since the COMMITs that find the lock busy remove nothing. */
-		if (sent == NULL || !is_same_entry(sent, HEAD_OF((HeapTuple) lfirst(lc))))
+		if (sent == NULL || !is_same_entry(sent, HEAD_OF(tuple)))
 			bytes_left = 2 * own_bytes + EXTRA_CLEANUP_BYTES;
-		sent = HEAD_OF((HeapTuple) lfirst(lc));
+		sent = HEAD_OF(tuple);
 		if (bytes_left <= 0)
 		{
 			pg_atomic_write_u32(stored_kb(), CLEANUP_KB);
 			continue;
 		}
-		bytes_left -= toast_raw_datum_size(heap_getattr(lfirst(lc), COLUMN_ITEMS, table->rd_att, &(bool) {0}));
-		htable_remove_toasted_tuple(table, lfirst(lc), COLUMN_ITEMS);
+		bytes_left -= toast_raw_datum_size(heap_getattr(tuple, COLUMN_ITEMS, table->rd_att, &(bool) {0}));
+		htable_remove_toasted_tuple(table, tuple, COLUMN_ITEMS);
 	}
 	PopActiveSnapshot();
 	htable_redo_unlock(HTABLE_REDO_CLEANUP_LOCK);

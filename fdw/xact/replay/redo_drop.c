@@ -74,10 +74,11 @@ needs_server(int64 id, Oid server)
 {
 	Relation	table = htable_redo_open(AccessShareLock);
 	const HtableRedoEntry *entry = htable_redo_find(table, id);
+	int			unsent = entry != NULL ? entry->head.unsent : 0;
 	bool		needs = false;
 	rc_journal_item item;
 
-	for (int left = entry != NULL ? entry->head.unsent : 0; left > 0 && !needs; left--)
+	for (int left = unsent; left > 0 && !needs; left--)
 	{
 		rc_bytes	items = htable_redo_read_piece(table, entry, entry->head.piece + 1 - left);
 
@@ -110,17 +111,21 @@ try_to_send(int64 id, Oid database, bool is_last_attempt)
 	static TimestampTz failed_in = 0;
 	bool		has_failed = id == failed_id && failed_in == GetCurrentStatementStartTimestamp() &&
 		htable_redo_failures(id).count > 0;
-	ErrorData  *error = has_failed ? NULL : htable_attempt(await_whole_entry, &id, true);
-	HtableRedoFailures failures = htable_redo_failures(id);
+	ErrorData  *error = NULL;
+	HtableRedoFailures failures;
 
+	if (!has_failed)
+		error = htable_attempt(await_whole_entry, &id, true);
+	failures = htable_redo_failures(id);
 	if (error == NULL && !has_failed)
 		return NULL;
 	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 		ReThrowError(error);
 	failed_id = is_last_attempt ? 0 : id;
 	failed_in = GetCurrentStatementStartTimestamp();
-	return error != NULL && (database == MyDatabaseId || failures.count == 0) ? htable_redo_error_text(error) :
-		htable_host_text(pstrdup(failures.last_error));
+	if (error != NULL && (database == MyDatabaseId || failures.count == 0))
+		return htable_redo_error_text(error);
+	return htable_host_text(pstrdup(failures.last_error));
 }
 
 /* Has this database entries that need the server or, with InvalidOid, any?  This needs no shared memory. */
@@ -134,7 +139,9 @@ would_lose_entries(Oid server)
 	if (table != NULL)
 		table_close(table, AccessShareLock);
 	/* DROP EXTENSION has asked before it has dropped the index. */
-	foreach_ptr(HtableRedoEntry, entry, has_index ? htable_redo_unsent(&(int64) {0}) : NIL)
+	if (!has_index)
+		return false;
+	foreach_ptr(HtableRedoEntry, entry, htable_redo_unsent(&(int64) {0}))
 	{
 		const HtableRedoHead *head = &entry->head;
 
@@ -156,9 +163,10 @@ send_before_drop(Oid database, Oid server, bool strands)
 
 	if (shared == NULL && database == MyDatabaseId && would_lose_entries(server))
 		shared = htable_redo_require_shared();
-	if (shared != NULL)
-		htable_redo_search();
-	for (uint32 i = 0; shared != NULL && i < pg_atomic_read_u32(&shared->nslots); i++)
+	if (shared == NULL)
+		return;
+	htable_redo_search();
+	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
 	{
 		const HtableRedoSlot *slot = &shared->slots[i];
 		int64		id = htable_redo_slot_id(slot);
@@ -222,8 +230,10 @@ htable_redo_before_drop_database(const char *name)
 	Oid			database = get_database_oid(name, true);
 	LOCKTAG		commits = htable_redo_database_lock(database);
 
-	if (!OidIsValid(database) || database == MyDatabaseId || !compat_owns_database(database) ||
-		RecoveryInProgress() || IsTransactionBlock())
+	/* The command will refuse such a database, or skip it. */
+	if (!OidIsValid(database) || database == MyDatabaseId || !compat_owns_database(database))
+		return;
+	if (RecoveryInProgress() || IsTransactionBlock())
 		return;
 	(void) LockAcquire(&commits, ExclusiveLock, false, false);
 	send_before_drop(database, InvalidOid, true);

@@ -166,7 +166,9 @@ replay_pieces(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *e
 char *
 htable_redo_error_text(const ErrorData *error)
 {
-	return error->detail != NULL ? psprintf("%s: %s", error->message, error->detail) : error->message;
+	if (error->detail == NULL)
+		return error->message;
+	return psprintf("%s: %s", error->message, error->detail);
 }
 
 /* Sends the unsent pieces.  If rows remain, sets replay->error, and narrows the entry to them. */
@@ -175,11 +177,13 @@ send_rest(HtableRedoReplay *replay, Relation table, const HtableRedoEntry *entry
 {
 	HtableRedoRest rest = {&entry->keys};
 	TableFailure *failure = replay_pieces(replay, table, entry, &rest);
-	/* Another process of a parallel query may still be sending by the old ranges. */
-	const HtableRedoKeys *keys = IsInParallelMode() || rest.nrows == 0 ? NULL : htable_redo_rest_keys(&rest);
+	const HtableRedoKeys *keys = NULL;
 	int64		now = htable_instant_now();
 	int64		pause = Min(now - entry->head.time, rest.nrefused * PAUSE_PER_REFUSED_ROW_MS);
 
+	/* Another process of a parallel query may still be sending by the old ranges. */
+	if (!IsInParallelMode() && rest.nrows != 0)
+		keys = htable_redo_rest_keys(&rest);
 	if (failure == NULL)
 		return;
 	replay->error = htable_attempt(raise_table_failure, failure, false);

@@ -37,15 +37,17 @@ static void
 warn_of_missing_rows(const rc_read *read, int64 id, bool is_inherited)
 {
 	static TimestampTz warned_in = 0;
+	bool		fails = InNoForceRLSOperation();
 
-	if (warned_in != GetCurrentStatementStartTimestamp() || InNoForceRLSOperation())
-		ereport(InNoForceRLSOperation() ? ERROR : WARNING,
-				(errcode(InNoForceRLSOperation() ? ERRCODE_OBJECT_IN_USE : ERRCODE_WARNING),
-				 errmsg("HBase table \"%s\" may lack rows of incomplete commit %lld",
-						htable_host_text(pnstrdup((const char *) read->table.data, read->table.len)), (long long) id),
-				 !is_inherited ? errdetail("A session that may not change HBase does not finish it.") :
-				 errdetail("It is older than this copy of the data directory, and waits for "
-						   "htable_commit_finish() or htable_commit_forget().")));
+	if (!fails && warned_in == GetCurrentStatementStartTimestamp())
+		return;
+	ereport(fails ? ERROR : WARNING,
+			(errcode(fails ? ERRCODE_OBJECT_IN_USE : ERRCODE_WARNING),
+			 errmsg("HBase table \"%s\" may lack rows of incomplete commit %lld",
+					htable_host_text(pnstrdup((const char *) read->table.data, read->table.len)), (long long) id),
+			 !is_inherited ? errdetail("A session that may not change HBase does not finish it.") :
+			 errdetail("It is older than this copy of the data directory, and waits for "
+					   "htable_commit_finish() or htable_commit_forget().")));
 	warned_in = GetCurrentStatementStartTimestamp();
 }
 
@@ -173,7 +175,12 @@ htable_redo_await(const HtableRedoSlot *slot, int64 id, const rc_read *read)
 			(void) LockAcquire(&turn, ExclusiveLock, false, false);
 		wait_for_sender(id);
 		if (is_needed(slot, id, read))
-			(database == MyDatabaseId ? replay_in_own_database : replay_in_other_database) (slot, id, read, failures);
+		{
+			if (database == MyDatabaseId)
+				replay_in_own_database(slot, id, read, failures);
+			else
+				replay_in_other_database(slot, id, read, failures);
+		}
 		if (read != NULL)
 			LockRelease(&turn, ExclusiveLock, false);
 	}
@@ -252,10 +259,14 @@ await_commits(const rc_read *read, bool awaits_all, bool skips_locked, Snapshot 
 		const HtableRedoSlot *slot = &shared->slots[i];
 		int64		id = htable_redo_slot_id(slot);
 
-		if (id == 0 || !htable_redo_slot_overlaps(slot, read) ||
-			(!slot->is_abandoned && TransactionIdIsInProgress((TransactionId) id)) ||
-			(snapshot != NULL && XidInMVCCSnapshot((TransactionId) id, snapshot)) ||
-			reads_only_other_rows(slot, id, read))
+		if (id == 0 || !htable_redo_slot_overlaps(slot, read))
+			continue;
+		/* The transaction has not committed yet, or the snapshot does not see it. */
+		if (!slot->is_abandoned && TransactionIdIsInProgress((TransactionId) id))
+			continue;
+		if (snapshot != NULL && XidInMVCCSnapshot((TransactionId) id, snapshot))
+			continue;
+		if (reads_only_other_rows(slot, id, read))
 			continue;
 		if (!skips_locked)
 			wait_for_table(id, read->table);
@@ -269,7 +280,9 @@ htable_redo_has_unsent_rows(const rc_read *read)
 {
 	HtableRedoShared *shared = shared_state_for_read(read);
 
-	for (uint32 i = 0; shared != NULL && i < pg_atomic_read_u32(&shared->nslots); i++)
+	if (shared == NULL)
+		return false;
+	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
 	{
 		const HtableRedoSlot *slot = &shared->slots[i];
 

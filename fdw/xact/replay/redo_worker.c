@@ -30,7 +30,9 @@ abandoned_id(const HtableRedoSlot *slot)
 {
 	int64		id = htable_redo_slot_id(slot);
 
-	return slot->is_abandoned && !slot->is_inherited ? id : 0;
+	if (!slot->is_abandoned || slot->is_inherited)
+		return 0;
+	return id;
 }
 
 /* Returns the sum of the IDs that need this database's worker.  It changes when an entry comes or goes. */
@@ -41,7 +43,10 @@ sum_of_abandoned_ids(void)
 	int64		sum = 0;
 
 	for (uint32 i = 0; i < pg_atomic_read_u32(&shared->nslots); i++)
-		sum += shared->slots[i].database == MyDatabaseId ? abandoned_id(&shared->slots[i]) : 0;
+	{
+		if (shared->slots[i].database == MyDatabaseId)
+			sum += abandoned_id(&shared->slots[i]);
+	}
 	return sum;
 }
 
@@ -101,11 +106,13 @@ make_pass(uint32 number)
 			return;
 		if (error != NULL)
 			htable_redo_record_failure(replay.id, error->sqlerrcode, htable_redo_error_text(error), 0, NULL);
+		else
+			error = replay.error;
 		/* A lasting failure is logged ever more rarely. */
-		if ((number & (number - 1)) == 0 && (error != NULL || replay.error != NULL))
+		if ((number & (number - 1)) == 0 && error != NULL)
 			ereport(LOG_SERVER_ONLY,
 					(errmsg("could not finish incomplete commit %lld: %s", (long long) replay.id,
-							htable_redo_error_text(error != NULL ? error : replay.error)), errhidestmt(true)));
+							htable_redo_error_text(error)), errhidestmt(true)));
 	}
 }
 
@@ -181,10 +188,14 @@ order_search(void)
 {
 	static List *ordered = NIL;
 	List	   *left = list_difference_oid(htable_redo_unsearched_databases(), ordered);
-	Oid			database = left == NIL || list_member_oid(left, MyDatabaseId) ? MyDatabaseId : llast_oid(left);
-	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	Oid			database;
+	MemoryContext caller;
 
-	if (left != NIL && !htable_redo_has_worker(database) && htable_redo_start_worker(database))
+	if (left == NIL)
+		return;
+	database = list_member_oid(left, MyDatabaseId) ? MyDatabaseId : llast_oid(left);
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	if (!htable_redo_has_worker(database) && htable_redo_start_worker(database))
 		ordered = lappend_oid(ordered, database);
 	MemoryContextSwitchTo(caller);
 }
@@ -213,9 +224,11 @@ htable_redo_ensure_workers(void)
 	TimestampTz now = GetCurrentTransactionStartTimestamp();
 	ErrorData  *error = NULL;
 
-	if (likely(!TimestampDifferenceExceeds(checked_at, now, SESSION_POLL_MS)) || !IsUnderPostmaster ||
-		IsBinaryUpgrade || !OidIsValid(MyDatabaseId) || proc_exit_inprogress ||
-		(MyBgworkerEntry != NULL && strcmp(MyBgworkerEntry->bgw_name, HTABLE_FINISHER_NAME) == 0))
+	if (likely(!TimestampDifferenceExceeds(checked_at, now, SESSION_POLL_MS)))
+		return;
+	if (!IsUnderPostmaster || IsBinaryUpgrade || !OidIsValid(MyDatabaseId) || proc_exit_inprogress)
+		return;
+	if (MyBgworkerEntry != NULL && strcmp(MyBgworkerEntry->bgw_name, HTABLE_FINISHER_NAME) == 0)
 		return;
 	checked_at = now;
 	/* A restart would make a standby forget that it has streamed. */
