@@ -33,21 +33,6 @@ PG_FUNCTION_INFO_V1(htable_commit_forget);
 #define COPIED_DATA_DIRECTORY	"The data directory has been copied or restored since the entry was written."
 #define NEEDED_BY_RUN			"It belongs to an unfinished run of htable_in_batches or htable_load_new_files."
 
-/* The columns of one foreign table that the current role may see. */
-typedef struct VisibleColumns
-{
-	Oid			relid;
-	bool		shows_key;
-	const HtableMapping *mapping;	/* NULL if the foreign table is gone. */
-	Bitmapset  *unreadable;
-} VisibleColumns;
-
-static Datum
-item_table_name_datum(const rc_journal_item *item)
-{
-	return CStringGetTextDatum(htable_host_text(pnstrdup((const char *) item->table.data, item->table.len)));
-}
-
 /* Returns why htable_commit_finish() refuses the entry, or NULL. */
 static const char *
 why_commit_cannot_be_finished(const HtableIncompleteCommit *kept)
@@ -126,7 +111,7 @@ emit_incomplete_commit(const ReturnSetInfo *result, const HtableIncompleteCommit
 	for (rc_bytes last = {0}; rc_journal_next_item(&body, &item); last = item.table)
 	{
 		if (!rc_bytes_equal(item.table, last))
-			accumArrayResult(tables, item_table_name_datum(&item), false, TEXTOID, CurrentMemoryContext);
+			accumArrayResult(tables, htable_journal_table_datum(&item), false, TEXTOID, CurrentMemoryContext);
 		if (obstacle == NULL && htable_journal_item_is_key_range(&item))
 			obstacle = "The entry has key ranges in place of rows.";
 	}
@@ -232,148 +217,7 @@ htable_commit_attempts(PG_FUNCTION_ARGS)
 	}, (bool[]) {false, failures.count == 0}));
 }
 
-/* ---- rows ---- */
-
-static VisibleColumns
-visible_columns_of_table(Oid relid)
-{
-	const HtableMapping *mapping;
-
-	LockRelationOid(relid, AccessShareLock);
-	mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	return (VisibleColumns) {
-		relid, htable_may_read_row_key_of_table(relid), mapping,
-		mapping != NULL ? htable_unreadable_columns(mapping) : NULL
-	};
-}
-
-static bool
-column_reveals_cell(const VisibleColumns *visibility, const HtableColumn *column, rc_bytes family, rc_bytes qualifier)
-{
-	/* A packed cell also has other elements, which may be unreadable or undeclared. */
-	if (column->element != 0 && (visibility->unreadable != NULL || !visibility->mapping->options->exclusive))
-		return false;
-	switch (column->kind)
-	{
-		case HTABLE_COLUMN_CELL:
-			return rc_bytes_equal(column->family, family) && rc_bytes_equal(column->qualifier, qualifier);
-		case HTABLE_COLUMN_MAP:
-			return rc_bytes_equal(column->family, family) && htable_map_has(column, qualifier);
-		case HTABLE_COLUMN_VALUE:
-			return visibility->unreadable == NULL && htable_mapping_reads_family(visibility->mapping, family);
-		default:
-			return false;
-	}
-}
-
-/*
- * May the role see this cell?  A change may have cells of other foreign tables, or cells that no table declares.
- * Several columns may share one cell.
- */
-static bool
-may_see_cell(const VisibleColumns *visibility, rc_bytes family, rc_bytes qualifier)
-{
-	const HtableMapping *mapping = visibility->mapping;
-
-	if (mapping == NULL)
-		return superuser();
-	for (int i = 0; i < mapping->natts; i++)
-	{
-		const HtableColumn *column = mapping->columns[i];
-
-		if (column != NULL && !bms_is_member(i + 1, visibility->unreadable) &&
-			column_reveals_cell(visibility, column, family, qualifier))
-			return true;
-	}
-	return superuser();
-}
-
-/* Sets arrays[0] to the names, and arrays[1] to the values, of the cells that the role may see. */
-static void
-make_visible_cell_arrays(const VisibleColumns *visibility, const rc_netrow *net, Datum *arrays)
-{
-	ArrayBuildState *names = initArrayResult(TEXTOID, CurrentMemoryContext, false);
-	ArrayBuildState *values = initArrayResult(BYTEAOID, CurrentMemoryContext, false);
-
-	for (size_t i = 0; i < net->ncells + net->nversions; i++)
-	{
-		rc_net_cell cell;
-		char	   *name;
-
-		if (i < net->ncells)
-			cell = net->cells[i];
-		else
-		{
-			const rc_net_version *version = &net->versions[i - net->ncells];
-
-			cell = (rc_net_cell) {version->family, version->qualifier, version->value, version->timestamp};
-		}
-		if (!may_see_cell(visibility, cell.family, cell.qualifier))
-			continue;
-		name = psprintf("%s:%s", htable_show_bytes((const char *) cell.family.data, cell.family.len),
-						TextDatumGetCString(DirectFunctionCall2(binary_encode, htable_bytes_datum(cell.qualifier),
-																CStringGetTextDatum("escape"))));
-		accumArrayResult(names, CStringGetTextDatum(name), false, TEXTOID, CurrentMemoryContext);
-		accumArrayResult(values, cell.value.data != NULL ? htable_bytes_datum(cell.value) : 0, cell.value.data == NULL,
-						 BYTEAOID, CurrentMemoryContext);
-	}
-	arrays[0] = makeArrayResult(names, CurrentMemoryContext);
-	arrays[1] = makeArrayResult(values, CurrentMemoryContext);
-}
-
-/* Returns the SQL command that has made the row's change, or has only locked the row. */
-static const char *
-command_of_journal_row(const HtableJournalRow *row)
-{
-	if (*row->progress == RC_JOURNAL_LOCKED && !rc_netrow_has_writes(&row->recorded))
-		return "SELECT";
-	if (row->operation == ACL_DELETE)
-		return "DELETE";
-	if (row->operation == ACL_UPDATE)
-		return "UPDATE";
-	return "INSERT";
-}
-
-static void
-emit_journal_row(const ReturnSetInfo *result, const VisibleColumns *visibility, const HtableJournalRow *row)
-{
-	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
-	bool		is_range = htable_journal_item_is_key_range(&row->item);
-	Datum		values[9] = {
-		server != NULL ? CStringGetTextDatum(server->servername) : 0, item_table_name_datum(&row->item),
-		htable_bytes_datum(row->item.key),
-		CStringGetTextDatum(htable_journal_progress_name(row->outcome)), htable_bytes_datum(row->item.last_key),
-		BoolGetDatum(*row->progress == RC_JOURNAL_WRITTEN),
-		CStringGetTextDatum(command_of_journal_row(row))
-	};
-	bool		nulls[9] = {
-		server == NULL, false, !visibility->shows_key, false, !visibility->shows_key || !is_range,
-		*row->progress != RC_JOURNAL_WRITTEN && *row->progress != RC_JOURNAL_NOT_WRITTEN, is_range, is_range, is_range
-	};
-
-	make_visible_cell_arrays(visibility, &row->recorded, &values[7]);
-	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
-}
-
-static void
-emit_journal_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
-{
-	MemoryContext row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal row",
-													  ALLOCSET_DEFAULT_SIZES);
-	VisibleColumns	visibility = visible_columns_of_table(InvalidOid);
-
-	foreach_ptr(const HtableJournalRow, row, rows)
-	{
-		MemoryContext caller;
-
-		if (row->item.relation != visibility.relid)
-			visibility = visible_columns_of_table(row->item.relation);
-		caller = MemoryContextSwitchTo(row_context);
-		if (row->outcome != RC_JOURNAL_LOCKED && (!only_missing || row->outcome != RC_JOURNAL_WRITTEN))
-			emit_journal_row((ReturnSetInfo *) fcinfo->resultinfo, &visibility, row);
-		MemoryContextReset(MemoryContextSwitchTo(caller));
-	}
-}
+/* ---- rows of htable_redo ---- */
 
 /* Shows a stored action as a row of the journal.  Delete markers of columns appear as cells without a value. */
 static HtableJournalRow *
@@ -431,7 +275,7 @@ emit_redo_rows(FunctionCallInfo fcinfo, const HtableRedoEntry *entry)
 				rows = lappend(rows, row_of_action(&item, &action, outcome));
 			}
 		}
-		emit_journal_rows(fcinfo, rows, false);
+		htable_journal_show_rows(fcinfo, rows, false);
 		MemoryContextReset(CurrentMemoryContext);
 		CHECK_FOR_INTERRUPTS();
 	}
@@ -564,7 +408,7 @@ htable_commit_rows(PG_FUNCTION_ARGS)
 	}
 	rows = journal_rows_or_raise(read_entry_checking_privileges(PG_GETARG_INT64(0), false));
 	htable_journal_look_up_outcomes(rows, WARNING);
-	emit_journal_rows(fcinfo, rows, false);
+	htable_journal_show_rows(fcinfo, rows, false);
 	return (Datum) 0;
 }
 
@@ -706,7 +550,7 @@ report_changed_rows(FunctionCallInfo fcinfo, HtableConnection *connection, const
 			htable_redo_keys_include(htable_redo_rest_keys(sender->rest), item->table, action.row))
 			continue;
 		if (get.nkeys++ == 0)
-			sent.mapping = visible_columns_of_table((Oid) action.tag).mapping;
+			sent.mapping = htable_journal_lock_mapping((Oid) action.tag);
 		appendBinaryStringInfo(keys, (const char *) &action.row, sizeof(rc_bytes));
 		appendBinaryStringInfo(actions, (const char *) &at, sizeof(rc_bytes));
 	}
@@ -715,7 +559,7 @@ report_changed_rows(FunctionCallInfo fcinfo, HtableConnection *connection, const
 	(void) htable_look_up_row_states(&get, PG_INT64_MAX, &(rc_scanner_stats) {0});
 	for (int i = 0; i < get.nkeys; i++)
 		compare_sent_row(&sent, i, &(rc_row) {.ncells = 0});
-	emit_journal_rows(fcinfo, sent.changed, true);
+	htable_journal_show_rows(fcinfo, sent.changed, true);
 	/* An error in a later item discards the result, while these rows leave the entry. */
 	foreach_ptr(const HtableJournalRow, row, sent.changed)
 	{
@@ -812,7 +656,7 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 										 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
 	if (kept->entry.rolled_back)
 		ereport(NOTICE, (errmsg("the local changes of commit %lld stay rolled back", (long long) kept->id)));
-	emit_journal_rows(fcinfo, rows, true);
+	htable_journal_show_rows(fcinfo, rows, true);
 	return (Datum) 0;
 }
 
