@@ -30,6 +30,15 @@ lock_id(const HtableMaintainedIndex *in, rc_bytes value)
 	return htable_rowlock_id(NULL, in->index->entries->table_name, value);
 }
 
+/* Adds the names of the schema, the table and the index to an error, as errtableconstraint does. */
+static int
+errindexconstraint(const HtableIndexSet *set, const HtableIndex *index, Oid relid)
+{
+	err_generic_string(PG_DIAG_SCHEMA_NAME, get_namespace_name(get_rel_namespace(relid)));
+	err_generic_string(PG_DIAG_TABLE_NAME, set->table->relname);
+	return err_generic_string(PG_DIAG_CONSTRAINT_NAME, index->name);
+}
+
 void
 htable_raise_duplicate_value(const HtableIndexSet *set, const HtableIndex *index, rc_bytes value, bool in_build)
 {
@@ -40,15 +49,17 @@ htable_raise_duplicate_value(const HtableIndexSet *set, const HtableIndex *index
 	shown = htable_own_index_elements(index, set->table, &value);
 	if (htable_may_read_key(&shown))
 		key = htable_key_show(&shown, value);
+	if (in_build)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNIQUE_VIOLATION),
+				 errmsg("could not create unique index \"%s\"", index->name),
+				 key != NULL ? errdetail("Key %s is duplicated.", key) : 0,
+				 errindexconstraint(set, index, shown.relid)));
 	ereport(ERROR,
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
-			 errmsg(in_build ? "could not create unique index \"%s\"" :
-					"duplicate key value violates unique constraint \"%s\"", index->name),
-			 key != NULL && in_build ? errdetail("Key %s is duplicated.", key) : 0,
-			 key != NULL && !in_build ? errdetail("Key %s already exists.", key) : 0,
-			 err_generic_string(PG_DIAG_SCHEMA_NAME, get_namespace_name(get_rel_namespace(shown.relid))),
-			 err_generic_string(PG_DIAG_TABLE_NAME, set->table->relname),
-			 err_generic_string(PG_DIAG_CONSTRAINT_NAME, index->name)));
+			 errmsg("duplicate key value violates unique constraint \"%s\"", index->name),
+			 key != NULL ? errdetail("Key %s already exists.", key) : 0,
+			 errindexconstraint(set, index, shown.relid)));
 }
 
 /* ---- the rows that have some values ---- */
