@@ -274,8 +274,9 @@ extern HtableRangeSet *htable_index_ranges_of_row(const HtableIndex *index, cons
 static inline bool
 htable_status_means_index_unreadable(rc_status status)
 {
-	return status == RC_TABLE_MISSING || status == RC_NAMESPACE_MISSING || status == RC_TABLE_DISABLED ||
-		status == RC_FAMILY_MISSING || status == RC_ACCESS_DENIED;
+	bool		table_is_missing = status == RC_TABLE_MISSING || status == RC_NAMESPACE_MISSING;
+
+	return table_is_missing || status == RC_FAMILY_MISSING || status == RC_TABLE_DISABLED || status == RC_ACCESS_DENIED;
 }
 
 /*

@@ -80,8 +80,9 @@ head_of_key(const IndexBatchStage *stage, rc_bytes key)
 	const HtableMapping *entries = stage->source.desc->index->entries;
 	int			fixed_parts = planned_batches(stage)->fixed_parts;
 
-	return fixed_parts == 0 ? htable_ranges_prefix(entries->key_prefix) :
-		htable_pushdown_head(entries, key, fixed_parts);
+	if (fixed_parts == 0)
+		return htable_ranges_prefix(entries->key_prefix);
+	return htable_pushdown_head(entries, key, fixed_parts);
 }
 
 static void
@@ -107,6 +108,7 @@ static bool
 divide_into_streams(IndexBatchStage *stage, HtableRangeSet *ranges)
 {
 	bool		merges = planned_batches(stage)->merges;
+	int			max_streams = merges ? HTABLE_MAX_MERGED_LISTS : 1;
 
 	if (ranges->nranges == 0 || (!merges && planned_batches(stage)->wrap_byte == 0))
 	{
@@ -117,11 +119,12 @@ divide_into_streams(IndexBatchStage *stage, HtableRangeSet *ranges)
 	{
 		const HtableRangeSet *head = head_of_key(stage, ranges->ranges->lower);
 
-		if (head == NULL || stage->nstreams == (merges ? lengthof(stage->streams) : 1))
+		if (head == NULL || stage->nstreams == max_streams)
 			return false;
 		add_stream(stage, head, htable_ranges_intersect(ranges, head));
-		ranges = htable_ranges_end(head).len == 0 ? htable_ranges_none() :
-			htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GE, htable_ranges_end(head)));
+		if (htable_ranges_end(head).len == 0)
+			break;
+		ranges = htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GE, htable_ranges_end(head)));
 	}
 	return true;
 }
@@ -140,7 +143,8 @@ next_stream(IndexBatchStage *stage)
 	{
 		if ((stage->stream = (stage->stream + 1) % stage->nstreams) > 0)
 			continue;
-		stage->batch.limit *= stage->is_cut ? HTABLE_INDEX_LIMIT_GROWTH : 1;
+		if (stage->is_cut)
+			stage->batch.limit *= HTABLE_INDEX_LIMIT_GROWTH;
 		stage->is_cut = false;
 	}
 	return &stage->streams[stage->stream];
@@ -175,12 +179,15 @@ open_next_batch(IndexBatchStage *stage)
 	stage->is_open = (trial == NULL || !htable_trial_has_failed(trial)) &&
 		htable_source_open(stage->source.input, &request);
 	MemoryContextSwitchTo(stage->run_context);
-	if (batch->is_partial)
+	if (batch->is_partial && batch->last_entry.len == 0)
+		stream->unread = htable_ranges_none();
+	else if (batch->is_partial)
 	{
-		stream->unread = batch->last_entry.len == 0 ? htable_ranges_none() :
-			htable_ranges_intersect(stream->unread, htable_ranges_compare(batch->reversed ? HTABLE_LT : HTABLE_GT,
-																		  htable_bytes_copy(batch->last_entry)));
-		stage->is_cut |= batch->last_entry.len > 0;
+		HtableRangeSet *beyond = htable_ranges_compare(batch->reversed ? HTABLE_LT : HTABLE_GT,
+													   htable_bytes_copy(batch->last_entry));
+
+		stream->unread = htable_ranges_intersect(stream->unread, beyond);
+		stage->is_cut = true;
 	}
 	MemoryContextSwitchTo(caller);
 	return request.nranges;
@@ -260,8 +267,10 @@ index_batches_open(HtableSource *source, HtableRequest *request)
 		!divide_into_streams(stage, htable_index_key_ranges_to_scan(desc, &stage->values)))
 		return (stage->is_open = htable_source_open(source->input, request)) || stage->collected != NULL;
 	stage->batch.limit = Min(wanted, PG_INT32_MAX);
-	stage->batch.limit = nparts == 0 ? Max(stage->batch.limit, FIRST_BATCH_ENTRIES) :
-		stage->batch.limit + SPARE_ENTRIES;
+	if (nparts == 0)
+		stage->batch.limit = Max(stage->batch.limit, FIRST_BATCH_ENTRIES);
+	else
+		stage->batch.limit += SPARE_ENTRIES;
 	stage->sorted_parts = bms_add_range(NULL, 0, nparts - 1);
 	stage->stream = stage->nstreams - 1;
 	stage->capacity = 16;
@@ -282,9 +291,10 @@ precedes_unread_of_stream(const IndexBatchStage *stage, const EntryStream *strea
 		return stream->section == 1 && htable_ranges_intersect(ties, stream->sections[0])->nranges > 0;
 	if (!stage->batch.reversed)
 		earlier = htable_ranges_compare(HTABLE_LT, ties->ranges->lower);
+	else if (htable_ranges_end(ties).len == 0)
+		earlier = htable_ranges_none();
 	else
-		earlier = htable_ranges_end(ties).len == 0 ? htable_ranges_none() :
-			htable_ranges_compare(HTABLE_GT, htable_ranges_end(ties));
+		earlier = htable_ranges_compare(HTABLE_GT, htable_ranges_end(ties));
 	/* A sort key that the index lacks may put any of the row's ties before it. */
 	if (!planned_batches(stage)->has_all_sort_keys)
 		earlier = htable_ranges_union(list_make2(earlier, ties));
@@ -356,7 +366,9 @@ note_returned_row(IndexBatchStage *stage, const HtableSourceRow *row)
 static bool
 is_last_batch(const IndexBatchStage *stage)
 {
-	for (int i = 0; stage->batch.is_partial && i < stage->nstreams; i++)
+	if (!stage->batch.is_partial)
+		return true;
+	for (int i = 0; i < stage->nstreams; i++)
 	{
 		if (!stream_has_ended(&stage->streams[i]))
 			return false;
@@ -434,12 +446,20 @@ next_sorted_row(IndexBatchStage *stage, HtableSourceRow *row)
 	return false;
 }
 
+static inline bool
+next_row_of_batch(IndexBatchStage *stage, HtableSourceRow *row)
+{
+	if (stage->collected != NULL)
+		return next_sorted_row(stage, row);
+	return next_new_row(stage, row);
+}
+
 static bool
 index_batches_next(HtableSource *source, HtableSourceRow *row)
 {
 	IndexBatchStage *stage = (IndexBatchStage *) source;
 
-	while (!(stage->collected != NULL ? next_sorted_row(stage, row) : next_new_row(stage, row)))
+	while (!next_row_of_batch(stage, row))
 	{
 		if (row->awaited != NULL || is_last_batch(stage))
 			return false;

@@ -122,10 +122,12 @@ htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table,
 	for (int i = 0; bms_is_member(i, used); i++)
 	{
 		int			column = entries->keys[i].column->attnum - 1;
-		List	   *cond = values.nulls[column] && entries->keys[i].nullable ?
-			list_make1(makeInteger(HTABLE_COND_NULL)) :
-			list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ), makeInteger(column));
+		List	   *cond;
 
+		if (values.nulls[column] && entries->keys[i].nullable)
+			cond = list_make1(makeInteger(HTABLE_COND_NULL));
+		else
+			cond = list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ), makeInteger(column));
 		values.types[column] = getBaseType(table->columns[column]->typid);
 		conds = lappend(conds, list_make3(makeInteger(HTABLE_COND_PART), makeInteger(i), cond));
 	}
@@ -205,8 +207,9 @@ fall_back_or_raise_index_error(const HtableScanDesc *desc, HtableIndex *index, c
 	if (!htable_status_means_index_unreadable(err->status))
 		htable_raise(desc->connection, index->entries->table_name, err);
 	htable_index_avoid_in_plans(desc->connection, desc->mapping, index);
-	return stop_using_index(index, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
-							"The index is missing or disabled in HBase.", true);
+	if (err->status == RC_ACCESS_DENIED)
+		return stop_using_index(index, "HBase does not let the user read the index.", true);
+	return stop_using_index(index, "The index is missing or disabled in HBase.", true);
 }
 
 /*
@@ -294,14 +297,17 @@ why_index_is_unusable(IndexStage *stage, HtableIndex *index)
 	const HtableScanDesc *desc = stage->source.desc;
 	const char *obstacle;
 
-	if (index != NULL && index->is_lost)
+	if (index == NULL)
+		return stop_using_index(NULL, "The index has changed.", true);
+	if (index->is_lost)
 		return stage->not_used_reason;
-	if (index != NULL && desc->images != NULL &&
+	if (desc->images != NULL &&
 		(index->definition == NULL || htable_indexes_may_be_too_new(desc->mapping->relid, desc->images)))
 		return stop_using_index(index, "The index may lack rows of the snapshot.", false);
-	obstacle = index == NULL ? "The index has changed." :
-		htable_why_index_is_unreadable(desc->connection, desc->mapping, index);
-	return obstacle != NULL ? stop_using_index(index, obstacle, true) : NULL;
+	obstacle = htable_why_index_is_unreadable(desc->connection, desc->mapping, index);
+	if (obstacle != NULL)
+		return stop_using_index(index, obstacle, true);
+	return NULL;
 }
 
 /* Adds the row keys of an index's entries in these ranges.  Returns NULL, or why the search cannot be completed. */
@@ -311,9 +317,10 @@ read_entries(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 {
 	HtableScanDesc *desc = stage->source.desc;
 	const char *obstacle;
+	/* An update may move a row's entry to a place that has been read; see the head of this file. */
+	bool		entries_may_move = request->entries != NULL || !search->planned->is_fixed || search->planned->narms > 0;
 	rc_read		read = {
-		.raw = desc->images == NULL &&
-		(request->entries != NULL || !search->planned->is_fixed || search->planned->narms > 0),
+		.raw = desc->images == NULL && entries_may_move,
 		.any_order = search->batch == NULL,.reversed = search->batch != NULL && search->batch->reversed,
 		.limit = search->limit > 0 ? search->limit - search->nentries : 0
 	};
@@ -331,7 +338,9 @@ read_entries(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 	/* Check the index again, since a rebuild may have emptied it while it was being read. */
 	if (obstacle == NULL)
 		obstacle = why_index_is_unusable(stage, index);
-	return obstacle == NULL && search->last_entry.len > 0 ? too_many_entries : obstacle;
+	if (obstacle == NULL && search->last_entry.len > 0)
+		return too_many_entries;
+	return obstacle;
 }
 
 static const char *
@@ -364,19 +373,40 @@ read_arms(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
 
 	for (int first = 0, end = 0; first < narms && obstacle == NULL; first = end)
 	{
-		HtableIndex *index = first == 0 ? search->index : arms[first].name[0] == '\0' ? &row_key :
-			htable_index_rebuild_from_plan(table, arms[first].packed);
+		HtableIndex *index;
 		List	   *ranges = NIL;
 
-		if (first > 0 && index != &row_key && (obstacle = why_index_is_unusable(stage, index)) != NULL)
-			return stop_using_index(search->index, obstacle, false);
+		if (first == 0)
+			index = search->index;
+		else if (arms[first].name[0] == '\0')
+			index = &row_key;
+		else
+		{
+			index = htable_index_rebuild_from_plan(table, arms[first].packed);
+			obstacle = why_index_is_unusable(stage, index);
+			if (obstacle != NULL)
+				return stop_using_index(search->index, obstacle, false);
+		}
 		for (; end < narms && strcmp(arms[end].name, arms[first].name) == 0; end++)
 			ranges = lappend(ranges, key_ranges_of_index(&arms[end], index, &request->values));
-		obstacle = index == &row_key ? add_single_row_keys(search, htable_ranges_union(ranges)) :
-			read_entries(stage, request, search, index, htable_ranges_union(ranges));
+		if (index == &row_key)
+			obstacle = add_single_row_keys(search, htable_ranges_union(ranges));
+		else
+			obstacle = read_entries(stage, request, search, index, htable_ranges_union(ranges));
 		search->index->is_lost |= index->is_lost;
 	}
 	return obstacle;
+}
+
+/* Returns the entries that a search in a single index reads. */
+static HtableRangeSet *
+entry_ranges_of_search(const HtableRequest *request, const IndexSearch *search)
+{
+	if (search->batch != NULL)
+		return search->batch->ranges;
+	if (request->entries != NULL)
+		return request->entries;
+	return key_ranges_of_index(search->planned, search->index, &request->values);
 }
 
 /*
@@ -399,10 +429,10 @@ search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 	search->wanted = request->ranges;
 	search->capacity = 16;
 	search->keys = palloc_array(rc_range, search->capacity);
-	obstacle = is_union ? read_arms(stage, request, search) :
-		read_entries(stage, request, search, search->index,
-					 search->batch != NULL ? search->batch->ranges : request->entries != NULL ? request->entries :
-					 key_ranges_of_index(search->planned, search->index, &request->values));
+	if (is_union)
+		obstacle = read_arms(stage, request, search);
+	else
+		obstacle = read_entries(stage, request, search, search->index, entry_ranges_of_search(request, search));
 	MemoryContextSwitchTo(caller);
 	return obstacle;
 }
@@ -443,6 +473,15 @@ key_ranges_are_smaller(IndexStage *stage, const HtableRequest *request, int64 li
 							&request->read).len == 0;
 }
 
+static void
+set_read_to_request_ranges(const HtableScanDesc *desc, HtableRequest *request)
+{
+	const HtableRangeSet *keys = htable_request_row_keys(desc, request);
+
+	request->read.ranges = htable_fetch_ranges(keys);
+	request->read.nranges = keys->nranges;
+}
+
 /* Narrows the read to the next slice of the table, and keeps the other keys in stage->rest. */
 static void
 restrict_read_to_slice(IndexStage *stage, HtableRequest *request)
@@ -450,22 +489,18 @@ restrict_read_to_slice(IndexStage *stage, HtableRequest *request)
 	bool		reversed = request->read.reversed;
 	rc_bytes	last = htable_find_nth_key(stage->source.desc, request->ranges,
 										   (rc_read) {.reversed = reversed,.limit = stage->slice_rows}, &request->read);
+	HtableRangeSet *after_last;
+	HtableRangeSet *up_to_last;
 
 	if (last.len == 0)
 		return;
+	after_last = htable_ranges_compare(reversed ? HTABLE_LT : HTABLE_GT, last);
+	up_to_last = htable_ranges_compare(reversed ? HTABLE_GE : HTABLE_LE, last);
 	stage->rest = *request;
-	stage->rest.ranges = htable_ranges_keys(htable_ranges_intersect(request->ranges,
-											htable_ranges_compare(reversed ? HTABLE_LT : HTABLE_GT, last)));
-	request->ranges = htable_ranges_intersect(request->ranges,
-											  htable_ranges_compare(reversed ? HTABLE_GE : HTABLE_LE, last));
-	for (int i = 0; i < 2; i++)
-	{
-		HtableRequest *part = i == 0 ? request : &stage->rest;
-		const HtableRangeSet *keys = htable_request_row_keys(stage->source.desc, part);
-
-		part->read.ranges = htable_fetch_ranges(keys);
-		part->read.nranges = keys->nranges;
-	}
+	stage->rest.ranges = htable_ranges_keys(htable_ranges_intersect(request->ranges, after_last));
+	request->ranges = htable_ranges_intersect(request->ranges, up_to_last);
+	set_read_to_request_ranges(stage->source.desc, request);
+	set_read_to_request_ranges(stage->source.desc, &stage->rest);
 }
 
 /* Returns the limit on the entries of the first read of the planned index; 0 for none. */
@@ -530,10 +565,11 @@ find_row_keys(IndexStage *stage, const HtableRequest *request, bool slice_is_fir
 			stage->limit = limit * HTABLE_INDEX_LIMIT_GROWTH;
 			return slice_comes_first;
 		}
+		if (request->batch == NULL && limit >= most)
+			return too_many_entries;
 		/* The table's keys are not worth counting if the next read of the index is the last in any case. */
-		if ((request->batch == NULL && limit >= most) ||
-			(limit >= MIN_ENTRIES_TO_TRY_ALTERNATIVES && limit * HTABLE_INDEX_LIMIT_GROWTH < most &&
-			 key_ranges_are_smaller(stage, request, limit)))
+		if (limit >= MIN_ENTRIES_TO_TRY_ALTERNATIVES && limit * HTABLE_INDEX_LIMIT_GROWTH < most &&
+			key_ranges_are_smaller(stage, request, limit))
 			return too_many_entries;
 		if (request->batch != NULL)
 			return NULL;
@@ -693,13 +729,18 @@ index_stage_explain(HtableSource *source, HtableExplainSection part, const Htabl
 	{
 		const char *name = search->arms[i].name;
 
-		if (strcmp(name, search->arms[i - 1].name) != 0)
-			names = psprintf("%s or %s%s", names, name[0] != '\0' ? "index " : "row key", name);
+		if (strcmp(name, search->arms[i - 1].name) == 0)
+			continue;
+		if (name[0] == '\0')
+			names = psprintf("%s or row key", names);
+		else
+			names = psprintf("%s or index %s", names, name);
 	}
 	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key", names), es);
-	if (batches != NULL)
-		ExplainPropertyText("Index Batches", batches->sorted_parts > 0 ?
-							"in the order of the query, up to its LIMIT" : "until the query stops", es);
+	if (batches != NULL && batches->sorted_parts > 0)
+		ExplainPropertyText("Index Batches", "in the order of the query, up to its LIMIT", es);
+	else if (batches != NULL)
+		ExplainPropertyText("Index Batches", "until the query stops", es);
 	if (not_used_reason != NULL)
 		ExplainPropertyText("Index Not Used", not_used_reason, es);
 }

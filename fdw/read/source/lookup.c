@@ -111,7 +111,11 @@ copy_range_set(const HtableRangeSet *set)
 	uint8_t    *bytes;
 
 	for (int i = 0; i < set->nranges; i++)
-		size += set->ranges[i].lower.len + (set->ranges[i].has_upper ? set->ranges[i].upper.len : 0);
+	{
+		size += set->ranges[i].lower.len;
+		if (set->ranges[i].has_upper)
+			size += set->ranges[i].upper.len;
+	}
 	copy = palloc_extended(size, MCXT_ALLOC_HUGE);
 	copy->nranges = set->nranges;
 	copy->ranges = (HtableRange *) (copy + 1);
@@ -157,8 +161,11 @@ key_ranges_of_outer_batch(LookupJoinStage *lookup, const HtableValues *values, b
 			values->nulls[expr_index] = outer_batch->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
-		set = of_index ? htable_index_key_ranges_to_scan(desc, values) :
-			htable_skip_scan_key_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), gave_up);
+		if (of_index)
+			set = htable_index_key_ranges_to_scan(desc, values);
+		else
+			set = htable_skip_scan_key_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values),
+											  gave_up);
 		MemoryContextSwitchTo(lookup->context);
 		lookup->ranges[row - lookup->from] = copy_range_set(set);
 		MemoryContextReset(lookup->row_context);
@@ -181,8 +188,10 @@ cache_inner_row(LookupJoinStage *lookup, rc_bytes key, const TupleTableSlot *slo
 	if (lookup->nrows == lookup->max_rows)
 	{
 		lookup->max_rows = lookup->max_rows * 2 + 64;
-		lookup->rows = lookup->rows == NULL ? palloc(sizeof(CachedInnerRow) * lookup->max_rows) :
-			repalloc_huge(lookup->rows, sizeof(CachedInnerRow) * lookup->max_rows);
+		if (lookup->rows == NULL)
+			lookup->rows = palloc(sizeof(CachedInnerRow) * lookup->max_rows);
+		else
+			lookup->rows = repalloc_huge(lookup->rows, sizeof(CachedInnerRow) * lookup->max_rows);
 	}
 	for (int i = 0; i < lookup->ncolumns; i++)
 	{
@@ -330,9 +339,14 @@ resume_behind_group(LookupJoinStage *lookup, HtableRequest *request, rc_bytes la
 		range++;
 	group = &(HtableRangeSet) {1, unconstify(HtableRange *, range)};
 	lookup->skipped = htable_ranges_union(list_make2(lookup->skipped, htable_ranges_intersect(unread, group)));
-	request->ranges = !range->has_upper ? htable_ranges_none() :
-		htable_ranges_keys(htable_ranges_intersect(unread, htable_ranges_compare(range->upper_inclusive ? HTABLE_GT :
-																				 HTABLE_GE, range->upper)));
+	if (range->has_upper)
+	{
+		HtableRangeSet *behind = htable_ranges_compare(range->upper_inclusive ? HTABLE_GT : HTABLE_GE, range->upper);
+
+		request->ranges = htable_ranges_keys(htable_ranges_intersect(unread, behind));
+	}
+	else
+		request->ranges = htable_ranges_none();
 	return end - first;
 }
 
@@ -350,7 +364,9 @@ read_behind_large_groups(LookupJoinStage *lookup, HtableRequest request, BatchRe
 		fruitless = small_rows > 0 ? 0 : fruitless + 1;
 		if (!read.fits || request.ranges->nranges == 0 || fruitless == MAX_FRUITLESS_READS)
 			break;
-		request.max_rows = HTABLE_READ_COST_IN_ROWS + (first > 0 ? (int64) RESUMED_READ_GROWTH * small_rows : 0);
+		request.max_rows = HTABLE_READ_COST_IN_ROWS;
+		if (first > 0)
+			request.max_rows += (int64) RESUMED_READ_GROWTH * small_rows;
 		first = lookup->nrows;
 		read = read_into_cache(lookup, request);
 	}
@@ -381,7 +397,10 @@ read_without_large_groups(LookupJoinStage *lookup, HtableRequest request, BatchR
 		/* A few outer rows are looked up alone as quickly. */
 		if (list_length(sets) <= 2 * MAX_FRUITLESS_READS)
 			break;
-		*(request.entries != NULL ? &request.entries : &request.ranges) = htable_ranges_union(sets);
+		if (request.entries != NULL)
+			request.entries = htable_ranges_union(sets);
+		else
+			request.ranges = htable_ranges_union(sets);
 		lookup->nrows = 0;
 		read = read_into_cache(lookup, request);
 	}
@@ -417,9 +436,14 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 		request.entries = key_ranges_of_outer_batch(lookup, &request.values, true, NULL);
 	read = read_into_cache(lookup, request);
 	if (read.is_cut_short && early_stop == HTABLE_STOP_AT_MATCH)
-		read = desc->index == NULL && desc->mapping->options->salt_buckets <= 1 ?
-			(BatchRead) {read_behind_large_groups(lookup, request, read)} :
-			read_without_large_groups(lookup, request, read);
+	{
+		bool		is_in_key_order = desc->index == NULL && desc->mapping->options->salt_buckets <= 1;
+
+		if (is_in_key_order)
+			read = (BatchRead) {read_behind_large_groups(lookup, request, read)};
+		else
+			read = read_without_large_groups(lookup, request, read);
+	}
 	if (read.is_cut_short && (read.fits || early_stop == HTABLE_STOP_AT_LIMIT))
 		lookup->given_up_batch = lookup->batch;
 	if (!read.fits || read.is_cut_short)
@@ -471,8 +495,10 @@ lookup_stage_open(HtableSource *source, HtableRequest *request)
 {
 	LookupJoinStage *lookup = (LookupJoinStage *) source;
 
-	lookup->current = ensure_matches_are_cached(lookup) ?
-		lookup->ranges[lookup->outer_batch->current - lookup->from] : NULL;
+	if (ensure_matches_are_cached(lookup))
+		lookup->current = lookup->ranges[lookup->outer_batch->current - lookup->from];
+	else
+		lookup->current = NULL;
 	lookup->run_context = CurrentMemoryContext;
 	lookup->range = 0;
 	lookup->next = -1;

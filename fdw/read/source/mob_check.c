@@ -41,12 +41,18 @@ htable_mob_check_begin(const HtableScanDesc *desc, Cost cost)
 	bool		marked = false;
 	rc_error	err;
 
-	if (cost < MIN_SCAN_COST_FOR_MOB_CHECK || !desc->plan.takes_all_rows ||
-		(target != NULL && target->operation != CMD_SELECT) ||
-		mapping->options->shape == HTABLE_SHAPE_CELLS || desc->plan.cell_conds == NIL)
+	if (cost < MIN_SCAN_COST_FOR_MOB_CHECK || !desc->plan.takes_all_rows)
+		return false;
+	/* A statement that writes cannot safely be repeated. */
+	if (target != NULL && target->operation != CMD_SELECT)
+		return false;
+	/* No filter tests the value of a declared column. */
+	if (mapping->options->shape == HTABLE_SHAPE_CELLS || desc->plan.cell_conds == NIL)
 		return false;
 	families = htable_families_now(desc->connection, mapping->table_name, MOB_CHECK_TIMEOUT_MS, &err);
-	for (int i = 0; families != NULL && i < mapping->natts + mapping->nmembers; i++)
+	if (families == NULL)
+		return false;
+	for (int i = 0; i < mapping->natts + mapping->nmembers; i++)
 	{
 		const HtableFamily *family = find_family_of_column(families, mapping->columns[i]);
 

@@ -130,10 +130,11 @@ htable_open_scans_meet(const EState *writes, const HtableMapping *mapping, rc_by
 		OpenScan   *scan = dlist_container(OpenScan, link, iter.cur);
 		const HtableScanDesc *desc = scan->source.desc;
 
-		if (desc->node->ss.ps.state == writes || scan->insert_reported ||
-			desc->mapping->serverid != mapping->serverid ||
-			strcmp(desc->mapping->table_name, mapping->table_name) != 0 ||
-			!scan_may_still_reach_key(scan, key, is_new))
+		if (desc->node->ss.ps.state == writes || scan->insert_reported)
+			continue;
+		if (desc->mapping->serverid != mapping->serverid || strcmp(desc->mapping->table_name, mapping->table_name) != 0)
+			continue;
+		if (!scan_may_still_reach_key(scan, key, is_new))
 			continue;
 		scan->insert_reported = true;
 		return desc->mapping->relname;

@@ -106,13 +106,18 @@ htable_note_size_of_cells(Oid relid, const rc_scanner_stats *stats, bool is_samp
 	bool		are_large = stats->bytes > Max(2 * least_bytes, stats->rows * HTABLE_MIN_BYTES_OF_LARGE_VALUES);
 	bool		are_small = !are_large && stats->cells > stats->rows * MIN_CELLS_OF_SLOW_FILTER &&
 		(is_sample || (double) stats->rows * get_relation_data_width(relid, NULL) < least_bytes);
+	uint64		rows_to_judge;
 
 	if (stats->rows == 0)
 		return;
-	*mistakes = is_sample ? 0 : *mistakes + (are_large && htable_has_row_hint(relid, HTABLE_HINT_SMALL_CELLS));
+	if (is_sample)
+		*mistakes = 0;
+	else if (are_large && htable_has_row_hint(relid, HTABLE_HINT_SMALL_CELLS))
+		(*mistakes)++;
 	*seen = are_small ? *seen + stats->rows : 0;
 	/* Rows that are larger than the statistics say would otherwise turn the hint on and off forever. */
-	if (are_large || *seen >= (is_sample ? 1 : (uint64) MIN_ROWS_TO_JUDGE_CELLS << Min(2 * *mistakes, 32)))
+	rows_to_judge = is_sample ? 1 : (uint64) MIN_ROWS_TO_JUDGE_CELLS << Min(2 * *mistakes, 32);
+	if (are_large || *seen >= rows_to_judge)
 	{
 		htable_set_row_hint(relid, HTABLE_HINT_SMALL_CELLS, are_small);
 		*seen = 0;
@@ -132,9 +137,12 @@ htable_has_small_cells(const HtableMapping *mapping, rc_net_families families)
 	{
 		const HtableColumn *column = mapping->columns[i];
 		bool		is_read = column != NULL && (families.n == 0 || rc_netrow_has_family(&families, column->family));
+		bool		is_map = column != NULL && column->kind == HTABLE_COLUMN_MAP;
 
-		if (column != NULL && column->kind == HTABLE_COLUMN_MAP)
-			*(is_read ? &map_bytes : &unread_map_bytes) += get_attavgwidth(mapping->relid, i + 1);
+		if (is_map && is_read)
+			map_bytes += get_attavgwidth(mapping->relid, i + 1);
+		else if (is_map)
+			unread_map_bytes += get_attavgwidth(mapping->relid, i + 1);
 		else if (is_read)
 			largest_value = Max(largest_value, get_attavgwidth(mapping->relid, i + 1));
 	}

@@ -158,8 +158,11 @@ open_input_for_ranges(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
 {
 	HtableRequest request = seek->request;
 	List	   *later = seek->second_pass != NULL ? list_make1(seek->second_pass) : NIL;
+	/* A forward pass or a slice leaves keys of the top interval for later reads, too. */
+	bool		top_remains = request.is_forward || seek->slice_end.len > 0;
+	int			nlater = top_remains ? seek->npieces : seek->npieces - 1;
 
-	for (int i = 0; i < seek->npieces - (request.is_forward || seek->slice_end.len > 0 ? 0 : 1); i++)
+	for (int i = 0; i < nlater; i++)
 		later = lappend(later, seek->pieces[i].keys);
 	request.later = htable_ranges_intersect(request.ranges, htable_ranges_union(later));
 	request.ranges = ranges;
@@ -185,8 +188,18 @@ next_slice(SeekStage *seek, HtableRangeSet *ranges, int64 rows)
 	if (seek->counting == READ_IN_SLICES && ranges->nranges > 0)
 		seek->slice_end = htable_find_nth_key(seek->source.desc, ranges,
 											  (rc_read) {.reversed = true,.limit = rows}, &settings);
-	return seek->slice_end.len == 0 ? ranges :
-		htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GE, seek->slice_end));
+	if (seek->slice_end.len == 0)
+		return ranges;
+	return htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GE, seek->slice_end));
+}
+
+/* Returns how many rows the scan's LIMIT still needs, but at least one; 0 if there is no LIMIT. */
+static int64
+rows_left_of_limit(const SeekStage *seek)
+{
+	if (seek->request.limit <= 0)
+		return 0;
+	return Max(seek->request.limit - seek->rows_returned, 1);
 }
 
 /* Drops the keys of a read that has come to its end. */
@@ -233,6 +246,16 @@ key_with_sign_bits_flipped(const SeekStage *seek, HtableBytes key)
 	return copy;
 }
 
+static int
+count_rows_to_read_ahead(const SeekStage *seek)
+{
+	if (seek->group_parts > 0)
+		return 1;
+	if (seek->request.limit > 0)
+		return (int) Min(rows_left_of_limit(seek), MAX_READ_AHEAD_ROWS);
+	return MAX_READ_AHEAD_ROWS;
+}
+
 /*
  * Reads the first rows of the ranges, and buffers those whose key prefix (first nparts key parts) was read completely.
  * Returns false if it has read all rows. Otherwise *key is the last key read, whose prefix remains to be read.
@@ -241,9 +264,7 @@ static bool
 buffer_complete_key_prefixes(SeekStage *seek, HtableRangeSet *ranges, int nparts, HtableBytes *key)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
-	int64		wanted = seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) :
-		MAX_READ_AHEAD_ROWS;
-	int			most = seek->group_parts > 0 ? 1 : (int) Min(wanted, MAX_READ_AHEAD_ROWS);
+	int			most = count_rows_to_read_ahead(seek);
 	HtableSourceRow row = {0};
 	bool		has_more = open_input_for_ranges(seek, ranges, most);
 	const HtableRangeSet *head;
@@ -252,13 +273,13 @@ buffer_complete_key_prefixes(SeekStage *seek, HtableRangeSet *ranges, int nparts
 	seek->read_ahead_rows = palloc_array(ReadAheadRow, most);
 	while (has_more && (has_more = htable_source_next(seek->source.input, &row)))
 	{
-		ReadAheadRow *read_ahead_rows = &seek->read_ahead_rows[n++];
+		ReadAheadRow *buffered = &seek->read_ahead_rows[n++];
 
-		htable_row_copy_cells(&read_ahead_rows->row, row.cells);
-		read_ahead_rows->row.key = htable_bytes_copy(row.cells->key);
-		read_ahead_rows->recheck = row.recheck;
-		*key = htable_salt_skip(mapping, read_ahead_rows->row.key);
-		read_ahead_rows->sort_key = key_with_sign_bits_flipped(seek, *key);
+		htable_row_copy_cells(&buffered->row, row.cells);
+		buffered->row.key = htable_bytes_copy(row.cells->key);
+		buffered->recheck = row.recheck;
+		*key = htable_salt_skip(mapping, buffered->row.key);
+		buffered->sort_key = key_with_sign_bits_flipped(seek, *key);
 		if (n == most || MemoryContextMemAllocated(CurrentMemoryContext, false) / 1024 > (Size) work_mem)
 			break;
 	}
@@ -287,7 +308,9 @@ common_key_prefix_range(const SeekStage *seek, const HtableRangeSet *ranges, int
 	if (nparts == 0)
 		return htable_ranges_prefix(mapping->key_prefix);
 	head = htable_pushdown_head(mapping, first.ranges->lower, nparts);
-	return head != NULL && htable_ranges_same(htable_ranges_intersect(&first, head), &first) ? head : NULL;
+	if (head == NULL || !htable_ranges_same(htable_ranges_intersect(&first, head), &first))
+		return NULL;
+	return head;
 }
 
 /*
@@ -300,16 +323,17 @@ split_top_interval_by_sign(SeekStage *seek, HtableRangeSet *ranges)
 	static const uint8_t sign_bit[] = {0x80};
 	UnreadKeyInterval whole = *top_key_interval(seek);
 	int			nparts = list_nth_int(seek->signed_parts, whole.level);
-	/*
-	 * For a long list of ranges, reading rows ahead and sorting them is faster than separate reads for each key prefix.
-	 */
-	HtableRangeSet *head = nparts == 0 || seek->group_parts > 0 || ranges->nranges <= 2 ?
-		common_key_prefix_range(seek, ranges, nparts) : NULL;
+	HtableRangeSet *head = NULL;
 	HtableBytes key = {NULL, 0};
 	HtableBytes least_negative;
 
 	/* The stack has at most two key intervals for each signed key part, which is what seek_stage_open allocates. */
 	Assert(seek->npieces <= 1 + 2 * whole.level);
+	/*
+	 * For a long list of ranges, reading rows ahead and sorting them is faster than separate reads for each key prefix.
+	 */
+	if (nparts == 0 || seek->group_parts > 0 || ranges->nranges <= 2)
+		head = common_key_prefix_range(seek, ranges, nparts);
 	if (head == NULL && !buffer_complete_key_prefixes(seek, next_slice(seek, ranges, seek->batch), nparts, &key))
 	{
 		drop_exhausted_keys(seek);
@@ -440,10 +464,13 @@ close_input_and_advance_key_range(SeekStage *seek, bool ends_group)
 	seek->is_open = false;
 	top_key_interval(seek)->keys = keys_after_range(seek, top_key_interval(seek)->keys,
 													htable_ranges_point(last)->ranges);
-	for (int i = 0; ends_group && i < seek->npieces; i++)
+	if (ends_group)
 	{
-		if (htable_ranges_intersect(seek->pieces[i].keys, seek->group.keys)->nranges > 0)
-			seek->pieces[i].keys = keys_after_range(seek, seek->pieces[i].keys, seek->group.keys->ranges);
+		for (int i = 0; i < seek->npieces; i++)
+		{
+			if (htable_ranges_intersect(seek->pieces[i].keys, seek->group.keys)->nranges > 0)
+				seek->pieces[i].keys = keys_after_range(seek, seek->pieces[i].keys, seek->group.keys->ranges);
+		}
 	}
 	seek->batch = Max(rows_of_next_read(seek, ends_group), seek->needed + seek->with_ties);
 	MemoryContextSwitchTo(caller);
@@ -459,9 +486,9 @@ way_to_count_rejections(const SeekStage *seek)
 	if (seek->request.test == NULL && seek->request.time_from <= 0 && desc->mapping->row_ttl == 0 &&
 		desc->plan.marker_rule != HTABLE_MARKER_CLAUSE)
 		return NOTHING_IS_HIDDEN;
-	return desc->mapping->options->shape == HTABLE_SHAPE_ROW &&
-		desc->plan.row_bytes < HTABLE_MIN_BYTES_OF_LARGE_VALUES ?
-		TEST_ROWS_HERE : READ_IN_SLICES;
+	if (desc->mapping->options->shape == HTABLE_SHAPE_ROW && desc->plan.row_bytes < HTABLE_MIN_BYTES_OF_LARGE_VALUES)
+		return TEST_ROWS_HERE;
+	return READ_IN_SLICES;
 }
 
 /* Rejections count only if the stage can turn to a forward scan, and if the statement's budget allows it. */
@@ -470,11 +497,18 @@ begin_counting_rejections(SeekStage *seek, const HtablePlannedSeek *planned)
 {
 	int			rows = planned->rows;
 	HtableCharge charge = htable_budget();
-	bool		counts = seek->reversed && seek->group_parts > 0 && !planned->is_ordered &&
-		(charge == NULL || rows <= charge(0));
+	bool		may_turn_forward = seek->reversed && seek->group_parts > 0 && !planned->is_ordered;
 
-	seek->counting = counts ? way_to_count_rejections(seek) : NOTHING_IS_HIDDEN;
-	seek->rejections_left = counts ? MAX_SHARE_OF_REJECTED_ROWS * rows + HTABLE_READ_COST_IN_ROWS : PG_INT64_MAX / 2;
+	if (may_turn_forward && (charge == NULL || rows <= charge(0)))
+	{
+		seek->counting = way_to_count_rejections(seek);
+		seek->rejections_left = MAX_SHARE_OF_REJECTED_ROWS * rows + HTABLE_READ_COST_IN_ROWS;
+	}
+	else
+	{
+		seek->counting = NOTHING_IS_HIDDEN;
+		seek->rejections_left = PG_INT64_MAX / 2;
+	}
 	seek->rejected = 0;
 }
 
@@ -501,6 +535,17 @@ begin_pass(SeekStage *seek, HtableRangeSet *keys, HtableRangeSet *second_pass)
 	seek->pieces[seek->npieces++] = (UnreadKeyInterval) {keys, 0};
 }
 
+/* Counts one more read of these ranges for DISTINCT.  Returns false if skipping groups has ceased to pay. */
+static bool
+count_read_of_groups(SeekStage *seek, HtableRangeSet *ranges)
+{
+	if (seek->reads_left_to_skip-- <= 0 || seek->rejections_left <= 0)
+		return false;
+	if (may_span_groups(seek) && seek->trial_seeks_left-- == 0)
+		return !groups_are_small(seek, ranges);
+	return true;
+}
+
 /*
  * Opens the input stage for the next key interval. Returns false if none is left, or if rows that were read ahead must
  * be returned first.
@@ -513,15 +558,14 @@ open_next_key_interval(SeekStage *seek)
 	while (!seek->is_open && seek->nread_ahead_rows == 0 && (seek->npieces > 0 || seek->second_pass != NULL))
 	{
 		HtableRangeSet *ranges;
+		int64		limit;
 
 		if (seek->npieces == 0)
 			begin_pass(seek, seek->second_pass, NULL);
 		CHECK_FOR_INTERRUPTS();
 		swap_read_memory_contexts(seek);
 		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top_key_interval(seek)->keys));
-		if (ranges->nranges > 0 && seek->group_parts > 0 &&
-			(seek->reads_left_to_skip-- <= 0 || seek->rejections_left <= 0 ||
-			 (may_span_groups(seek) && seek->trial_seeks_left-- == 0 && groups_are_small(seek, ranges))))
+		if (ranges->nranges > 0 && seek->group_parts > 0 && !count_read_of_groups(seek, ranges))
 			stop_skipping_distinct_groups(seek);
 		if (ranges->nranges > 0 && top_key_interval(seek)->level < seek->nsigned_parts)
 		{
@@ -531,9 +575,8 @@ open_next_key_interval(SeekStage *seek)
 		if (seek->group_parts > 0)
 			seek->rows_returned = 0;
 		ranges = next_slice(seek, ranges, seek->batch);
-		seek->is_open = ranges->nranges > 0 &&
-			open_input_for_ranges(seek, ranges, seek->group_parts > 0 ? seek->batch :
-								  seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : 0);
+		limit = seek->group_parts > 0 ? seek->batch : rows_left_of_limit(seek);
+		seek->is_open = ranges->nranges > 0 && open_input_for_ranges(seek, ranges, limit);
 		if (!seek->is_open)
 			drop_exhausted_keys(seek);
 	}
@@ -572,14 +615,17 @@ seek_stage_open(HtableSource *source, HtableRequest *request)
 static bool
 next_read_ahead_row(SeekStage *seek, HtableSourceRow *row)
 {
-	const ReadAheadRow *read_ahead_rows;
+	const ReadAheadRow *next;
 
 	if (seek->nread_ahead_rows == 0)
 		return false;
 	seek->nread_ahead_rows--;
-	read_ahead_rows = seek->reversed ? &seek->read_ahead_rows[seek->nread_ahead_rows] : seek->read_ahead_rows++;
-	row->cells = &read_ahead_rows->row;
-	row->recheck = read_ahead_rows->recheck;
+	if (seek->reversed)
+		next = &seek->read_ahead_rows[seek->nread_ahead_rows];
+	else
+		next = seek->read_ahead_rows++;
+	row->cells = &next->row;
+	row->recheck = next->recheck;
 	seek->rows_returned += !row->recheck;
 	return true;
 }

@@ -54,13 +54,14 @@ typedef struct SkipScanRangeSearch
 static HtableBytes
 first_key_with_images(const HtableScanDesc *desc, const HtableRangeSet *set, HtableBytes key)
 {
+	HtableImageKeys keys = HTABLE_IMAGES_BY_KEY;
 	HtableBytes earlier;
 
+	if (desc->mapping->options->salt_buckets > 0)
+		keys = HTABLE_IMAGES_BY_UNSALTED_KEY;
 	if (key.len > 0)
 		set = htable_ranges_intersect(set, htable_ranges_compare(HTABLE_LT, key));
-	earlier = htable_first_key_with_image(desc, desc->mapping->options->salt_buckets > 0 ?
-										  HTABLE_IMAGES_BY_UNSALTED_KEY : HTABLE_IMAGES_BY_KEY,
-										  htable_fetch_ranges(set), set->nranges);
+	earlier = htable_first_key_with_image(desc, keys, htable_fetch_ranges(set), set->nranges);
 	return earlier.len > 0 ? earlier : key;
 }
 
@@ -101,7 +102,9 @@ read_first_key_in_ranges(SkipScanRangeSearch *search, const HtableRangeSet *set)
 		htable_fetch_close(&fetch, false);
 	}
 	PG_END_TRY();
-	return desc->images != NULL && !search->gave_up ? first_key_with_images(desc, set, key) : key;
+	if (desc->images != NULL && !search->gave_up)
+		return first_key_with_images(desc, set, key);
+	return key;
 }
 
 static uint32
@@ -219,7 +222,9 @@ narrow_ranges_by_key_prefixes(SkipScanRangeSearch *search, HtableRangeSet *keys,
 
 		CHECK_FOR_INTERRUPTS();
 		search->gave_up = search->key_reads_left-- < 0 || search->nranges > HTABLE_KEY_RANGES_MAX;
-		key = search->gave_up ? (HtableBytes) {NULL, 0} : first_key_in_ranges_cached(search, keys);
+		if (search->gave_up)
+			break;
+		key = first_key_in_ranges_cached(search, keys);
 		if (key.len == 0)
 			break;
 		same = htable_pushdown_head(search->desc->mapping, key, nparts);
@@ -233,8 +238,10 @@ narrow_ranges_by_key_prefixes(SkipScanRangeSearch *search, HtableRangeSet *keys,
 									  htable_ranges_intersect(keys,
 				htable_pushdown_ranges_behind(search->conds, search->desc->mapping, search->values, key, nparts)),
 									  level + 1);
-		keys = head->has_upper ? htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_GE, head->upper)) :
-			htable_ranges_none();
+		if (head->has_upper)
+			keys = htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_GE, head->upper));
+		else
+			keys = htable_ranges_none();
 	}
 	/* The transaction may have inserted rows between and after the key prefixes that HBase has. */
 	if (search->gave_up || search->desc->pending != NULL)

@@ -116,10 +116,12 @@ snapshot_connect(const HtableMapping *mapping, Oid userid)
 static int64
 get_and_check_snapshot_time(const HtableScanDesc *desc, int64 expected)
 {
-	HtableConnection *connection = desc->connection != NULL ? desc->connection :
-		snapshot_connect(desc->mapping, compat_scan_user(desc->node));
-	int64		taken = rc_snapshot_about(snapshot_of_connection(connection))->taken;
+	HtableConnection *connection = desc->connection;
+	int64		taken;
 
+	if (connection == NULL)
+		connection = snapshot_connect(desc->mapping, compat_scan_user(desc->node));
+	taken = rc_snapshot_about(snapshot_of_connection(connection))->taken;
 	if (desc->connection == NULL)
 		htable_session_release(connection);
 	if (expected != 0 && taken != expected)
@@ -146,7 +148,9 @@ clamp_to_range(const rc_range *range, HtableBytes key)
 {
 	if (htable_bytes_compare(key, range->start) < 0)
 		return range->start;
-	return range->stop.len > 0 && htable_bytes_compare(key, range->stop) > 0 ? range->stop : key;
+	if (range->stop.len > 0 && htable_bytes_compare(key, range->stop) > 0)
+		return range->stop;
+	return key;
 }
 
 /*
@@ -170,10 +174,11 @@ static RegionRangeSize *
 choose_regions_to_sample(const rc_snapshot *snapshot, const HtableRange *range, int most, size_t *n, size_t *all)
 {
 	size_t		first = rc_snapshot_find(snapshot, range->lower);
-	size_t		last = range->has_upper ? rc_snapshot_find(snapshot, range->upper) :
-		rc_snapshot_about(snapshot)->nregions - 1;
+	size_t		last = rc_snapshot_about(snapshot)->nregions - 1;
 	RegionRangeSize *shares;
 
+	if (range->has_upper)
+		last = rc_snapshot_find(snapshot, range->upper);
 	if (last > first && range->has_upper && rc_bytes_equal(rc_snapshot_region(snapshot, last)->start, range->upper))
 		last--;
 	*all = last - first + 1;
@@ -183,10 +188,9 @@ choose_regions_to_sample(const rc_snapshot *snapshot, const HtableRange *range, 
 	{
 		rc_range	region = *rc_snapshot_region(snapshot, first + (last - first) * i / Max(*n - 1, 1));
 
-		shares[i].range = (rc_range) {
-			clamp_to_range(&region, range->lower),
-			range->has_upper ? clamp_to_range(&region, range->upper) : region.stop, true, false
-		};
+		shares[i].range = (rc_range) {clamp_to_range(&region, range->lower), region.stop, true, false};
+		if (range->has_upper)
+			shares[i].range.stop = clamp_to_range(&region, range->upper);
 	}
 	return shares;
 }
@@ -203,6 +207,7 @@ estimate_snapshot_range_size(HtableConnection *connection, const HtableMapping *
 	RegionRangeSize *share = choose_regions_to_sample(snapshot, range, most_regions, &n, &all);
 	const RegionRangeSize *last = NULL; /* The most recently examined region that has cells. */
 	size_t		next_prefetch = 1;
+	int			nkeys = 0;
 	double		before = 0;
 	rc_error	err;
 
@@ -210,7 +215,9 @@ estimate_snapshot_range_size(HtableConnection *connection, const HtableMapping *
 	for (size_t i = 0; i < n; i++)
 	{
 		/* Prefetching starts after the first region, which reveals the directory of the files. */
-		for (; i > 0 && next_prefetch < Min(i + CONCURRENT_REGION_PREFETCHES, n); next_prefetch++)
+		size_t		prefetch_end = i > 0 ? Min(i + CONCURRENT_REGION_PREFETCHES, n) : 0;
+
+		for (; next_prefetch < prefetch_end; next_prefetch++)
 		{
 			read.ranges = &share[next_prefetch].range;
 			rc_snapshot_prefetch(snapshot, &read);
@@ -225,12 +232,15 @@ estimate_snapshot_range_size(HtableConnection *connection, const HtableMapping *
 		if (share[i].weight.cells > 0)
 			last = &share[i];
 	}
-	for (; last != NULL && parts > 0 && estimate.nkeys <= parts; estimate.nkeys++)
+	if (last != NULL && parts > 0)
+		nkeys = parts + 1;
+	for (; estimate.nkeys < nkeys; estimate.nkeys++)
 	{
-		double		cell = estimate.nkeys < parts ? estimate.weight.cells * estimate.nkeys / parts :
-			get_float8_infinity();
+		double		cell = get_float8_infinity();
 		rc_bytes	key;
 
+		if (estimate.nkeys < parts)
+			cell = estimate.weight.cells * estimate.nkeys / parts;
 		for (; share < last && cell >= before + share->weight.cells; share++)
 			before += share->weight.cells;
 		read.ranges = &share->range;

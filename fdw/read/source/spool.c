@@ -185,18 +185,17 @@ static List *
 conds_unchanged_by_rescans(const RescanCacheStage *spool, List *conds)
 {
 	List	   *steady = NIL;
-	ListCell   *lc;
 
-	foreach(lc, conds)
+	foreach_ptr(List, cond, conds)
 	{
-		Bitmapset  *positions = htable_filterplan_places(list_make1(lfirst(lc)));
+		Bitmapset  *positions = htable_filterplan_places(list_make1(cond));
 		int			position = bms_next_member(positions, -1);
 
 		while (position >= 0 &&
 			   !expr_may_change_on_rescan(spool, list_nth(foreign_scan_plan(spool)->fdw_exprs, position)))
 			position = bms_next_member(positions, position);
 		if (position < 0)
-			steady = lappend(steady, lfirst(lc));
+			steady = lappend(steady, cond);
 	}
 	return steady;
 }
@@ -303,11 +302,15 @@ caching_beats_rescanning(RescanCacheStage *spool)
 		spool->planned_runs = htable_estimate_scan_executions(spool->source.desc->node, spool->key_range_params);
 	remaining = spool->runs < spool->planned_runs ? spool->planned_runs - spool->runs : spool->runs;
 	Assert(losses->of_run <= losses->worst && losses->worst <= losses->total);
-	/* The worst run may be an exception.  It is expected to recur once, unless this run is known to be the last. */
 	if (reads_in_index_order(spool))
+	{
+		/* The worst run may be an exception.  It is expected to recur once, unless this run is known to be the last. */
+		bool		is_last_run = spool->runs + 1 == rint(spool->planned_runs);
+		Cost		recurring = is_last_run ? 0 : losses->worst;
+
 		expected = Max(remaining * foreign_scan_plan(spool)->scan.plan.startup_cost,
-					   (spool->runs + 1 == rint(spool->planned_runs) ? 0 : losses->worst) +
-					   remaining * (losses->total - losses->worst) / spool->runs);
+					   recurring + remaining * (losses->total - losses->worst) / spool->runs);
+	}
 	else
 		expected = remaining * spool->complete_runs / spool->runs * planned_cost_of_run(spool);
 	return expected * EQUAL_COST_FUZZ_FACTOR > cache_estimates(spool).copy_cost;
@@ -318,6 +321,7 @@ static bool
 should_fill_cache(RescanCacheStage *spool, const HtableRequest *request)
 {
 	HtableCharge charge = htable_budget();
+	bool		exceeds_budget;
 
 	if (!spool->has_rerun || spool->context != NULL || spool->is_uncacheable || spool->too_large)
 		return false;
@@ -326,9 +330,10 @@ should_fill_cache(RescanCacheStage *spool, const HtableRequest *request)
 	if (spool->by_spent && (spool->runs < 2 || spool->complete_runs == spool->runs || spool->spent < spool->price))
 		return false;
 	/* Runs that end early, batches of an index and trials of a join may stay within a budget that the table exceeds. */
-	if (charge != NULL && cache_estimates(spool).rows_read > charge(0) &&
-		(spool->by_spent || spool->source.desc->trial != NULL ||
-		 (request->batch != NULL && reads_in_index_order(spool))))
+	exceeds_budget = charge != NULL && cache_estimates(spool).rows_read > charge(0);
+	if (exceeds_budget && (spool->by_spent || spool->source.desc->trial != NULL))
+		return false;
+	if (exceeds_budget && request->batch != NULL && reads_in_index_order(spool))
 		return false;
 	spool->too_large = cache_would_exceed_size_limit(cache_estimates(spool).bytes);
 	return !spool->too_large;
@@ -393,12 +398,17 @@ make_hash_key_from_clause(const RescanCacheStage *spool, const OpExpr *op, int s
 		return NULL;
 	column = hashable_column_of_operand(spool->source.desc->mapping, list_nth(op->args, side));
 	compared_expr = list_nth(op->args, 1 - side);
-	if (column == NULL || contain_var_clause(compared_expr) || contain_subplans(compared_expr) ||
-		contain_volatile_functions(compared_expr) ||
-		!expr_may_change_on_rescan(spool, compared_expr) || !op_strict(op->opno) ||
-		!op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
-		!get_op_hash_functions(op->opno, &hashes[0], &hashes[1]) ||
-		!equal_values_hash_equally(exprType(linitial(op->args)), op->inputcollid) ||
+	if (column == NULL)
+		return NULL;
+	/* The other side must have one value in each run, and a new one in the next. */
+	if (contain_var_clause(compared_expr) || contain_subplans(compared_expr) ||
+		contain_volatile_functions(compared_expr) || !expr_may_change_on_rescan(spool, compared_expr))
+		return NULL;
+	/* The operator must be an equality that has hash functions. */
+	if (!op_strict(op->opno) || !op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
+		!get_op_hash_functions(op->opno, &hashes[0], &hashes[1]))
+		return NULL;
+	if (!equal_values_hash_equally(exprType(linitial(op->args)), op->inputcollid) ||
 		!equal_values_hash_equally(exprType(lsecond(op->args)), op->inputcollid))
 		return NULL;
 	key = palloc(sizeof(CacheHashKey));
@@ -415,16 +425,16 @@ make_hash_key_from_clause(const RescanCacheStage *spool, const OpExpr *op, int s
 static List *
 find_cache_hash_keys(const RescanCacheStage *spool)
 {
+	const ForeignScan *plan = foreign_scan_plan(spool);
 	List	   *keys = NIL;
-	ListCell   *lc;
 
 	if (spool->source.desc->mapping->options->shape != HTABLE_SHAPE_ROW)
 		return NIL;
-	foreach(lc, list_concat_copy(foreign_scan_plan(spool)->fdw_recheck_quals, foreign_scan_plan(spool)->scan.plan.qual))
+	foreach_ptr(const Expr, qual, list_concat_copy(plan->fdw_recheck_quals, plan->scan.plan.qual))
 	{
 		for (int side = 0; side < 2; side++)
 		{
-			CacheHashKey *key = make_hash_key_from_clause(spool, lfirst(lc), side);
+			CacheHashKey *key = make_hash_key_from_clause(spool, (const OpExpr *) qual, side);
 
 			if (key != NULL)
 				keys = lappend(keys, key);

@@ -78,7 +78,9 @@ typedef struct UndoStage
 static inline rc_bytes
 merged_key(const UndoStage *undo, rc_bytes key)
 {
-	return key.len > 0 ? (rc_bytes) {key.data + undo->salt_len, key.len - undo->salt_len} : key;
+	if (key.len == 0)
+		return key;
+	return (rc_bytes) {key.data + undo->salt_len, key.len - undo->salt_len};
 }
 
 static inline int
@@ -101,8 +103,9 @@ range_of_read(const UndoStage *undo, int i)
 {
 	const rc_read *read = &undo->request.read;
 
-	return undo->request.feed != NULL ? undo->request.feed->get(undo->request.feed, i) :
-		read->ranges[read->reversed ? read->nranges - 1 - i : i];
+	if (undo->request.feed != NULL)
+		return undo->request.feed->get(undo->request.feed, i);
+	return read->ranges[read->reversed ? read->nranges - 1 - i : i];
 }
 
 static rc_range
@@ -121,15 +124,21 @@ find_range(const UndoStage *undo, rc_bytes key, bool inclusive)
 {
 	int			low = 0;
 
-	for (int high = key.len > 0 ? count_ranges(undo) : 0; low < high;)
+	if (key.len == 0)
+		return 0;
+	for (int high = count_ranges(undo); low < high;)
 	{
 		int			middle = low + (high - low) / 2;
 		rc_range	range = merged_range(undo, middle);
+		bool		reaches_key;
 
 		range.start_inclusive &= inclusive;
 		range.stop_inclusive &= inclusive;
-		if (undo->request.read.reversed ? htable_key_is_above_start(&range, key) :
-			htable_key_is_below_stop(&range, key))
+		if (undo->request.read.reversed)
+			reaches_key = htable_key_is_above_start(&range, key);
+		else
+			reaches_key = htable_key_is_below_stop(&range, key);
+		if (reaches_key)
 			high = middle;
 		else
 			low = middle + 1;
@@ -197,10 +206,14 @@ read_images_from(const UndoStage *undo, rc_bytes from, bool inclusive, int steps
 		return (HtableImageBatch) {NIL};
 	range = merged_range(undo, i);
 	htable_cut_range_at(&range, from, inclusive, reversed);
-	last = undo->request.feed != NULL ? (rc_range) {.start_inclusive = true} :
-		merged_range(undo, count_ranges(undo) - 1);
-	range = reversed ? (rc_range) {last.start, range.stop, last.start_inclusive, range.stop_inclusive} :
-		(rc_range) {range.start, last.stop, range.start_inclusive, last.stop_inclusive};
+	if (undo->request.feed != NULL)
+		last = (rc_range) {.start_inclusive = true};
+	else
+		last = merged_range(undo, count_ranges(undo) - 1);
+	if (reversed)
+		range = (rc_range) {last.start, range.stop, last.start_inclusive, range.stop_inclusive};
+	else
+		range = (rc_range) {range.start, last.stop, range.start_inclusive, last.stop_inclusive};
 	return htable_images_read(&undo->images, range, reversed, steps);
 }
 
@@ -218,8 +231,10 @@ read_next_images(UndoStage *undo, bool follows_batch)
 	undo->next_image = 0;
 	if (!htable_images_may_exist(&undo->images))
 		return;
-	undo->steps = follows_batch && key_is_read(undo, from) ? Min(undo->steps * 2, MAX_STEPS_PER_BATCH) :
-		Max(undo->steps / 2, 1);
+	if (follows_batch && key_is_read(undo, from))
+		undo->steps = Min(undo->steps * 2, MAX_STEPS_PER_BATCH);
+	else
+		undo->steps = Max(undo->steps / 2, 1);
 	MemoryContextReset(undo->batch_context);
 	caller = MemoryContextSwitchTo(undo->batch_context);
 	undo->batch = read_images_from(undo, from, inclusive, undo->steps);
@@ -234,10 +249,14 @@ take_image(UndoStage *undo, rc_bytes bound, bool inclusive)
 		read_next_images(undo, false);
 	for (;;)
 	{
-		const HtableImage *image = undo->next_image < list_length(undo->batch.images) ?
-			list_nth(undo->batch.images, undo->next_image) : NULL;
-		rc_bytes	key = image != NULL ? image->key : undo->batch.last_key;
+		const HtableImage *image = NULL;
+		rc_bytes	key = undo->batch.last_key;
 
+		if (undo->next_image < list_length(undo->batch.images))
+		{
+			image = list_nth(undo->batch.images, undo->next_image);
+			key = image->key;
+		}
 		if (key.len == 0 ||
 			(bound.len > 0 && compare_in_read_order(undo, key, bound) >= (image != NULL && inclusive)))
 			return NULL;
@@ -260,8 +279,7 @@ read_selects_cell(const UndoStage *undo, const rc_cell *cell)
 	const HtableScanDesc *desc = undo->source.desc;
 	const rc_read *read = &undo->request.read;
 	bool		selects = read->ncolumns == 0 ||
-		(desc->plan.marker_attno != 0 &&
-		 htable_mapping_reads_family(desc->mapping, cell->family)) ||
+		(desc->plan.marker_attno != 0 && htable_mapping_reads_family(desc->mapping, cell->family)) ||
 		htable_column_list_has((HtableColumnList) {read->columns, read->ncolumns}, cell->family, cell->qualifier);
 
 	return selects && (int64) cell->timestamp >= read->time_from;
@@ -270,11 +288,12 @@ read_selects_cell(const UndoStage *undo, const rc_cell *cell)
 static rc_row
 row_of_image(const UndoStage *undo, const HtableImage *image)
 {
-	int			buckets = undo->source.desc->mapping->options->salt_buckets;
-	uint8		salt = undo->salt_len > 0 ? rc_phoenix_salt(image->key, buckets) : 0;
+	uint8		salt;
 
-	return htable_row_of_image(image, undo->salt_len > 0 ? htable_bytes_join((rc_bytes) {&salt, 1}, image->key) :
-							   image->key);
+	if (undo->salt_len == 0)
+		return htable_row_of_image(image, image->key);
+	salt = rc_phoenix_salt(image->key, undo->source.desc->mapping->options->salt_buckets);
+	return htable_row_of_image(image, htable_bytes_join((rc_bytes) {&salt, 1}, image->key));
 }
 
 /* Puts the cells into undo->row as HBase would have returned them.  Returns false if it would have omitted the row. */
@@ -352,8 +371,9 @@ fetch_rows_from(UndoStage *undo, const HtableImage *first)
 static const rc_row *
 next_fetched_row(const UndoStage *undo)
 {
-	return undo->next_fetched < list_length(undo->fetched) ?
-		&((HtablePartialRow *) list_nth(undo->fetched, undo->next_fetched))->row : NULL;
+	if (undo->next_fetched >= list_length(undo->fetched))
+		return NULL;
+	return &((HtablePartialRow *) list_nth(undo->fetched, undo->next_fetched))->row;
 }
 
 static pg_noinline bool
@@ -399,8 +419,10 @@ load_image(UndoStage *undo, const HtableImage *image, const rc_row *current)
 	bool		is_returned;
 
 	MemoryContextReset(undo->row_context);
-	is_returned = image->is_partial ? load_partial_image(undo, image, current) :
-		load_row(undo, row_of_image(undo, image), undo->request.test);
+	if (image->is_partial)
+		is_returned = load_partial_image(undo, image, current);
+	else
+		is_returned = load_row(undo, row_of_image(undo, image), undo->request.test);
 	MemoryContextSwitchTo(caller);
 	return is_returned;
 }
@@ -454,8 +476,11 @@ undo_stage_open(HtableSource *source, HtableRequest *request)
 										desc->images->snapshot);
 	if (request->feed != NULL)
 		htable_lock_range(&undo->images, (rc_range) {.start_inclusive = true});
-	for (int i = 0; request->feed == NULL && i < count_ranges(undo); i++)
-		htable_lock_range(&undo->images, merged_range(undo, i));
+	else
+	{
+		for (int i = 0; i < count_ranges(undo); i++)
+			htable_lock_range(&undo->images, merged_range(undo, i));
+	}
 	turn_to_stretch(undo, 0, (rc_bytes) {0});
 	return htable_source_open(source->input, &below);
 }
@@ -522,11 +547,14 @@ take_image_of_gap(UndoStage *undo)
 {
 	for (;; undo->gap++)
 	{
-		Stretch    *next = undo->gap + 1 < list_length(undo->stretches) ? list_nth(undo->stretches, undo->gap + 1) :
-			NULL;
-		const HtableImage *image = take_image(undo, next != NULL ? next->first : (rc_bytes) {0}, false);
+		Stretch    *next;
+		const HtableImage *image;
 
-		if (image != NULL || next == NULL)
+		if (undo->gap + 1 >= list_length(undo->stretches))
+			return take_image(undo, (rc_bytes) {0}, false);
+		next = list_nth(undo->stretches, undo->gap + 1);
+		image = take_image(undo, next->first, false);
+		if (image != NULL)
 			return image;
 		undo->stretch = next;
 		undo->has_batch = false;
@@ -540,18 +568,23 @@ next_row_of_snapshot(UndoStage *undo, HtableSourceRow *row)
 	{
 		const rc_row *current = NULL;
 		const HtableImage *image;
-		rc_bytes	key;
 
 		if (undo->stored == NULL && undo->gap < 0 && !fetch_stored_row(undo, row))
 			return NULL;
-		key = undo->stored != NULL ? merged_key(undo, undo->stored->key) : (rc_bytes) {0};
-		image = undo->stored != NULL ? take_image(undo, key, true) : take_image_of_gap(undo);
-		if (undo->stored != NULL && (image == NULL || rc_bytes_equal(image->key, key)))
+		if (undo->stored != NULL)
 		{
-			current = undo->stored;
-			undo->stored = NULL;
-			extend_stretch(undo, key);
+			rc_bytes	key = merged_key(undo, undo->stored->key);
+
+			image = take_image(undo, key, true);
+			if (image == NULL || rc_bytes_equal(image->key, key))
+			{
+				current = undo->stored;
+				undo->stored = NULL;
+				extend_stretch(undo, key);
+			}
 		}
+		else
+			image = take_image_of_gap(undo);
 		if (likely(image == NULL))
 			return current;
 		undo->source.desc->counters.images++;

@@ -65,9 +65,10 @@ may_have_large_map(const HtableMapping *mapping)
 	{
 		int32		width;
 
-		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_MAP &&
-			((width = get_attavgwidth(mapping->relid, i + 1)) == 0 ? reads_row_marker(mapping) :
-			 width >= MIN_BYTES_OF_LARGE_MAP))
+		if (mapping->columns[i] == NULL || mapping->columns[i]->kind != HTABLE_COLUMN_MAP)
+			continue;
+		width = get_attavgwidth(mapping->relid, i + 1);
+		if (width >= MIN_BYTES_OF_LARGE_MAP || (width == 0 && reads_row_marker(mapping)))
 			return true;
 	}
 	return false;
@@ -99,23 +100,28 @@ htable_scan_may_name_columns(const HtableScanDesc *desc)
 	const HtableMapping *mapping = desc->mapping;
 	const HtableDecoder *decoder = desc->decoder;
 	HtableMarkerRule rule = desc->plan.marker_rule;
+	bool		may_have_wide_rows;
 
 	if (rule == HTABLE_MARKER_EXPECTED)
 		return decoder->target == NULL && (desc->pending == NULL || decoder->nmaps == 0);
-	if ((rule != HTABLE_MARKER_FAMILIES && rule != HTABLE_MARKER_FILTER && rule != HTABLE_MARKER_TIMES) ||
-		!desc->plan.lists_keys || !htable_enable_projection ||
-		!mapping->options->can->has_servers || mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0 ||
-		decoder->want_timestamp || decoder->nwanted + decoder->nmaps == 0 ||
-		(desc->pending != NULL && decoder->nmaps > 0))
+	if (rule != HTABLE_MARKER_FAMILIES && rule != HTABLE_MARKER_FILTER && rule != HTABLE_MARKER_TIMES)
+		return false;
+	if (!desc->plan.lists_keys || !htable_enable_projection || !mapping->options->can->has_servers)
+		return false;
+	/* The scan needs the other cells of its rows, or their timestamps. */
+	if (mapping->options->shape != HTABLE_SHAPE_ROW || mapping->row_ttl > 0 || decoder->want_timestamp)
+		return false;
+	/* The scan has no columns to name, or decodes whole maps beside uncommitted changes. */
+	if (decoder->nwanted + decoder->nmaps == 0 || (desc->pending != NULL && decoder->nmaps > 0))
 		return false;
 	for (int i = 0; i < decoder->nmaps; i++)
 	{
 		if (decoder->maps[i].column->nkeys <= 0)
 			return false;
 	}
-	return (htable_has_row_hint(mapping->relid, HTABLE_HINT_WIDE_ROWS) ||
-			(rule != HTABLE_MARKER_FAMILIES && may_have_large_map(mapping))) &&
-		(decoder->target == NULL || update_needs_no_other_cells(mapping, decoder->target));
+	may_have_wide_rows = htable_has_row_hint(mapping->relid, HTABLE_HINT_WIDE_ROWS) ||
+		(rule != HTABLE_MARKER_FAMILIES && may_have_large_map(mapping));
+	return may_have_wide_rows && (decoder->target == NULL || update_needs_no_other_cells(mapping, decoder->target));
 }
 
 static void
@@ -127,6 +133,14 @@ used_families_stage_begin(HtableSource *source)
 	stage->all_source = htable_stages_create_like(source->input);
 	stage->window_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw rows of used families",
 												  ALLOCSET_DEFAULT_SIZES);
+}
+
+/* Does a key list ask for more whole families than the scan uses, and is it long enough to pay for a second read? */
+static bool
+gains_by_omitting_families(const HtableScanDesc *desc, const rc_read *read)
+{
+	return desc->used.n > 0 && read->nranges >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES && read->ncolumns > desc->used.n &&
+		read->columns[0].any_qualifier;
 }
 
 static bool
@@ -141,9 +155,7 @@ used_families_stage_open(HtableSource *source, HtableRequest *request)
 
 	/* A key whose row fails a filter would be missing, too, and be read twice. */
 	stage->is_key_list = request->test == NULL && htable_read_is_key_list(read);
-	stage->is_active = stage->is_key_list &&
-		(names_columns || (desc->used.n > 0 && read->nranges >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES &&
-						   read->ncolumns > desc->used.n && read->columns[0].any_qualifier));
+	stage->is_active = stage->is_key_list && (names_columns || gains_by_omitting_families(desc, read));
 	stage->all = *read;
 	stage->wants_current_rows = request->wants_current_rows;
 	stage->next_key = stage->window_end = stage->rows_returned = 0;
@@ -156,10 +168,11 @@ used_families_stage_open(HtableSource *source, HtableRequest *request)
 	if (names_columns)
 	{
 		/* Most rows have the row marker, even if they lack the other columns. */
+		HtableMarkerRule rule = reads_row_marker(desc->mapping) ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_CLAUSE;
+
 		first.read.filter = (rc_bytes) {NULL, 0};
-		htable_columnset_fill(&first.read, desc->mapping,
-							  reads_row_marker(desc->mapping) ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_CLAUSE,
-							  desc->decoder->attnos, 0, NULL, htable_session_host(desc->connection));
+		htable_columnset_fill(&first.read, desc->mapping, rule, desc->decoder->attnos, 0, NULL,
+							  htable_session_host(desc->connection));
 	}
 	else
 		htable_columnset_select_families(&first.read, desc->used);
@@ -202,8 +215,7 @@ fetch_used_row(UsedFamiliesStage *stage, size_t key, HtableSourceRow *row)
 static void
 open_window(UsedFamiliesStage *stage)
 {
-	size_t		most = stage->all.whole && stage->all.limit == 0 ? MAX_WINDOW_KEYS :
-		Min(FIRST_WINDOW_KEYS + stage->next_key, MAX_WINDOW_KEYS);
+	size_t		most = MAX_WINDOW_KEYS;
 	HtableRequest second = {.read = stage->all,.wants_current_rows = stage->wants_current_rows};
 	uint64		rows = stage->rows_returned;
 	MemoryContext caller;
@@ -214,6 +226,8 @@ open_window(UsedFamiliesStage *stage)
 	htable_source_each(stage->all_source, close, HTABLE_CLOSE_RUN);
 	MemoryContextReset(stage->window_context);
 	caller = MemoryContextSwitchTo(stage->window_context);
+	if (!stage->all.whole || stage->all.limit != 0)
+		most = Min(FIRST_WINDOW_KEYS + stage->next_key, MAX_WINDOW_KEYS);
 	most = Min(most, stage->all.nranges - stage->next_key);
 	stage->window = palloc0_array(rc_row, most);
 	missing = palloc_array(rc_range, most);
@@ -227,8 +241,10 @@ open_window(UsedFamiliesStage *stage)
 		rows += row != NULL;
 		if (row != NULL)
 			htable_row_copy_cells(&stage->window[n], row);
+		else if (stage->all.reversed)
+			missing[most - ++nmissing] = *range;
 		else
-			missing[stage->all.reversed ? most - ++nmissing : nmissing++] = *range;
+			missing[nmissing++] = *range;
 	}
 	stage->window_start = stage->next_key;
 	stage->window_end = stage->next_key + n;
@@ -288,7 +304,10 @@ used_families_stage_next_row(HtableSource *source, HtableSourceRow *row)
 	bool		found = stage->is_active ? fetch_next_row(stage, row) : htable_source_next(source->input, row);
 
 	stage->rows_returned += found;
-	if (stage->may_name_columns && stage->is_key_list && row->awaited == NULL && (found || stage->all.limit == 0))
+	if (!stage->may_name_columns || !stage->is_key_list || row->awaited != NULL)
+		return found;
+	/* The end of a read with a limit says nothing about its remaining keys. */
+	if (found || stage->all.limit == 0)
 		htable_set_row_hint(source->desc->mapping->relid, HTABLE_HINT_ABSENT_KEYS,
 							!found && 2 * stage->rows_returned < stage->all.nranges);
 	return found;
