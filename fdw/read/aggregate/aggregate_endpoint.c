@@ -54,7 +54,8 @@ htable_has_aggregate_endpoint(const HtableMapping *mapping, Oid user)
 	bool		has_endpoint = false;
 	rc_error	err;
 
-	user = OidIsValid(user) ? user : GetUserId();
+	if (!OidIsValid(user))
+		user = GetUserId();
 	if (!mapping->options->can->aggregates || !mapping->options->use_remote_estimate ||
 		!htable_session_can_connect(mapping->serverid, user))
 		return false;

@@ -30,10 +30,12 @@
 static const HtableColumn *
 aggregate_argument_column(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 {
-	Expr	   *arg = list_length(aggref->args) == 1 ? linitial_node(TargetEntry, aggref->args)->expr : NULL;
-	const Var  *var = (const Var *) arg;
+	const Var  *var;
 
-	if (arg == NULL || !IsA(arg, Var) || var->varno != (int) relid || var->varlevelsup > 0 || var->varattno <= 0)
+	if (list_length(aggref->args) != 1)
+		return NULL;
+	var = (const Var *) linitial_node(TargetEntry, aggref->args)->expr;
+	if (!IsA(var, Var) || var->varno != (int) relid || var->varlevelsup > 0 || var->varattno <= 0)
 		return NULL;
 	return htable_mapping_column(mapping, var->varattno);
 }
@@ -55,11 +57,14 @@ stats_show_values_too_large_to_sum(const HtableMapping *mapping, const HtableCol
 
 		if (!get_attstatsslot(&slot, statistics, kinds[i], InvalidOid, ATTSTATSSLOT_VALUES))
 			continue;
-		for (int j = 0; j < slot.nvalues && slot.valuetype == INT8OID; j++)
+		if (slot.valuetype == INT8OID)
 		{
-			int64		value = DatumGetInt64(slot.values[j]);
+			for (int j = 0; j < slot.nvalues; j++)
+			{
+				int64		value = DatumGetInt64(slot.values[j]);
 
-			found = found || value >= HTABLE_SUM_OPERAND_ABS_LIMIT || value < -HTABLE_SUM_OPERAND_ABS_LIMIT;
+				found = found || value >= HTABLE_SUM_OPERAND_ABS_LIMIT || value < -HTABLE_SUM_OPERAND_ABS_LIMIT;
+			}
 		}
 		free_attstatsslot(&slot);
 	}
@@ -137,7 +142,9 @@ hbase_requests_for_aggregate(HtableAggregateKind kind)
 {
 	int			requests = 1 << htable_first_request[kind];
 
-	return kind == HTABLE_COMPUTE_AVG ? requests | 1 << RC_AGGREGATE_ROWS : requests;
+	if (kind == HTABLE_COMPUTE_AVG)
+		requests |= 1 << RC_AGGREGATE_ROWS;
+	return requests;
 }
 
 /*
@@ -151,12 +158,12 @@ match_all_pushable_aggregates(List *aggregates, Index relid, const HtableMapping
 	List	   *matched = NIL;
 
 	*passes = 0;
-	foreach_ptr(Node, node, aggregates)
+	foreach_ptr(Node, expr, aggregates)
 	{
 		HtableAggregateKind kind;
 		int			attnum;
 
-		if (!IsA(node, Aggref) || !match_pushable_aggregate((Aggref *) node, relid, mapping, &kind, &attnum))
+		if (!IsA(expr, Aggref) || !match_pushable_aggregate((Aggref *) expr, relid, mapping, &kind, &attnum))
 			return NIL;
 		asked[attnum] |= hbase_requests_for_aggregate(kind);
 		matched = lappend(matched, list_make2_int(kind, attnum));
@@ -180,7 +187,6 @@ static bool
 hbase_evaluates_all_quals_exactly(const RelOptInfo *rel, List *matched)
 {
 	const HtableClauses *result = &((const HtableRelInfo *) rel->fdw_private)->restrictions;
-	ListCell   *lc;
 
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
 	{
@@ -190,9 +196,9 @@ hbase_evaluates_all_quals_exactly(const RelOptInfo *rel, List *matched)
 			return false;
 		if (result->clauses[i].target != HTABLE_TARGET_CELLS)
 			continue;
-		foreach(lc, matched)
+		foreach_ptr(const List, kind_and_attnum, matched)
 		{
-			if (linitial_int(lfirst(lc)) != HTABLE_COMPUTE_ROWS)
+			if (linitial_int(kind_and_attnum) != HTABLE_COMPUTE_ROWS)
 				return false;
 		}
 	}
@@ -265,9 +271,12 @@ static bool
 is_ungrouped_aggregate(const PlannerInfo *root, const RelOptInfo *input)
 {
 	const Query *query = root->parse;
+	bool		has_groups = query->groupClause != NIL || query->groupingSets != NIL;
+	bool		has_having = query->havingQual != NULL || root->hasHavingQual;
 
-	return input->reloptkind == RELOPT_BASEREL && !IS_DUMMY_REL((RelOptInfo *) input) && query->hasAggs &&
-		query->groupClause == NIL && query->groupingSets == NIL && query->havingQual == NULL && !root->hasHavingQual;
+	if (input->reloptkind != RELOPT_BASEREL || IS_DUMMY_REL((RelOptInfo *) input))
+		return false;
+	return query->hasAggs && !has_groups && !has_having;
 }
 
 void
@@ -285,9 +294,13 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 	Cost		total;
 
 	/* An inheritance parent has no fdw_private, since its rows are those of all its children. */
-	if (!htable_enable_aggregate || info == NULL || !is_ungrouped_aggregate(root, input) ||
-		info->mapping->options->shape != HTABLE_SHAPE_ROW || info->mapping->row_ttl > 0 ||
-		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR || htable_examined_rows_limit >= 0)
+	if (!htable_enable_aggregate || info == NULL || !is_ungrouped_aggregate(root, input))
+		return;
+	/* The endpoint counts HBase's rows, and does not know which have expired. */
+	if (info->mapping->options->shape != HTABLE_SHAPE_ROW || info->mapping->row_ttl > 0)
+		return;
+	/* Only a scan enforces these limits on the rows that are read. */
+	if (info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR || htable_examined_rows_limit >= 0)
 		return;
 	/* The endpoint would apply a key range or key_prefix in the order of hbase:meta, which is not that of bytes. */
 	if (htable_mapping_is_meta(info->mapping))
@@ -296,8 +309,10 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 	if (fallback == NULL)
 		return;
 	fallback->pathtarget = distinct_aggregates_of_query(root);
-	aggregates = table == input ? fallback->pathtarget->exprs : (List *)
-		adjust_appendrel_attrs(root, (Node *) fallback->pathtarget->exprs, 1, &root->append_rel_array[table->relid]);
+	aggregates = fallback->pathtarget->exprs;
+	if (table != input)
+		aggregates = (List *) adjust_appendrel_attrs(root, (Node *) aggregates, 1,
+													 &root->append_rel_array[table->relid]);
 	matched = match_all_pushable_aggregates(aggregates, table->relid, info->mapping, &passes);
 	tested = columns_tested_by_cell_quals(table);
 	if (matched == NIL || !hbase_evaluates_all_quals_exactly(table, matched) ||
@@ -323,9 +338,13 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 void
 htable_add_aggregate_path_for_only_partition(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
-	if (input->reloptkind == RELOPT_BASEREL && input->nparts == 1 && input->part_rels[0] != NULL &&
-		input->part_rels[0]->fdwroutine != NULL &&
-		htable_has_relation(planner_rt_fetch(input->part_rels[0]->relid, root)->relid))
+	const RelOptInfo *partition;
+
+	if (input->reloptkind != RELOPT_BASEREL || input->nparts != 1)
+		return;
+	partition = input->part_rels[0];
+	if (partition != NULL && partition->fdwroutine != NULL &&
+		htable_has_relation(planner_rt_fetch(partition->relid, root)->relid))
 		htable_add_aggregate_pushdown_path(root, input, output);
 }
 

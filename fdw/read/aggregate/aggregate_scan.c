@@ -81,8 +81,10 @@ add_partial_result(void *ctx, int64_t value)
 {
 	AggregateResult *result = ctx;
 
-	result->least = result->npartials == 0 ? value : Min(result->least, value);
-	result->greatest = result->npartials == 0 ? value : Max(result->greatest, value);
+	if (result->npartials == 0)
+		result->least = result->greatest = value;
+	result->least = Min(result->least, value);
+	result->greatest = Max(result->greatest, value);
 	result->high += value >> 32;
 	result->low += value & 0xFFFFFFFF;
 	result->npartials++;
@@ -152,13 +154,11 @@ get_cached_or_new_aggregate(AggregateScanState *compute, const HtableColumn *col
 {
 	AggregateResult *result;
 	rc_bytes	filter = compute->read.filter;
-	ListCell   *lc;
 
-	foreach(lc, compute->results)
+	foreach_ptr(const AggregateResult, cached, compute->results)
 	{
-		result = lfirst(lc);
-		if (result->kind == kind && result->column == column)
-			return result;
+		if (cached->kind == kind && cached->column == column)
+			return cached;
 	}
 	result = palloc(sizeof(AggregateResult));
 	/* An aggregate of a column is pushed down only if there are no conditions on cells. */
@@ -225,8 +225,11 @@ prepare_decodability_check(AggregateScanState *compute)
 		if (decoder->want_part[i])
 			parts = bms_add_member(parts, i);
 	}
-	compute->key_pattern = decoder->want_key ? htable_regex_of_decodable_keys(decoder->mapping, parts) : NULL;
-	return !decoder->want_key || compute->key_pattern != NULL;
+	compute->key_pattern = NULL;
+	if (!decoder->want_key)
+		return true;
+	compute->key_pattern = htable_regex_of_decodable_keys(decoder->mapping, parts);
+	return compute->key_pattern != NULL;
 }
 
 /* Does HBase confirm that the fallback scan could decode all cells and keys that it reads? */
@@ -323,8 +326,11 @@ copy_read_request_of_fallback_scan(AggregateScanState *compute)
 	HtableScanDesc *desc = compute->desc;
 	HtableRequest request = {0};
 
-	if (desc->mapping->options->shape != HTABLE_SHAPE_ROW || desc->mapping->row_ttl > 0 || desc->pending != NULL ||
-		desc->plan.lookup != NULL || desc->plan.target != NIL)
+	/* The scan's rows are not those that HBase sends. */
+	if (desc->mapping->options->shape != HTABLE_SHAPE_ROW || desc->mapping->row_ttl > 0 || desc->pending != NULL)
+		return NULL;
+	/* The scan reads for a join's batches, or saves its rows to change or lock them. */
+	if (desc->plan.lookup != NULL || desc->plan.target != NIL)
 		return NULL;
 	compute->checks_mob = htable_mob_check_begin(desc, get_float8_infinity());
 	htable_request_resolve(desc, &request);
@@ -348,7 +354,9 @@ copy_read_request_of_fallback_scan(AggregateScanState *compute)
 	if (request.read.raw || (request.test != NULL && (!htable_filterplan_is_exact(request.test) ||
 													  htable_filterplan_uses_positions(request.test))))
 		return NULL;
-	return request.is_empty ? htable_ranges_none() : htable_salt_ranges(desc->mapping, request.ranges);
+	if (request.is_empty)
+		return htable_ranges_none();
+	return htable_salt_ranges(desc->mapping, request.ranges);
 }
 
 /*
@@ -369,10 +377,13 @@ begin_aggregate_pushdown(AggregateScanState *compute)
 	/* The endpoint neither reports nor limits the rows that it examines.  A cached plan may be older than the limit. */
 	if (htable_examined_rows_limit >= 0)
 		return false;
-	if (!prepare_decodability_check(compute) || htable_cluster_may_hide_cells(connection, ACL_PROBE_TIMEOUT_MS) ||
-		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint) &&
-		 !has_endpoint) ||
-		(ranges = copy_read_request_of_fallback_scan(compute)) == NULL || ranges->nranges > MAX_AGGREGATE_KEY_RANGES)
+	if (!prepare_decodability_check(compute) || htable_cluster_may_hide_cells(connection, ACL_PROBE_TIMEOUT_MS))
+		return false;
+	if (htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint) &&
+		!has_endpoint)
+		return false;
+	ranges = copy_read_request_of_fallback_scan(compute);
+	if (ranges == NULL || ranges->nranges > MAX_AGGREGATE_KEY_RANGES)
 		return false;
 	/* The endpoint would not see a column with an empty qualifier. */
 	for (size_t i = 0; i < compute->read.ncolumns; i++)
@@ -428,7 +439,9 @@ node_below(const PlanState *state)
 {
 	const AppendState *append = (const AppendState *) state;
 
-	return !IsA(state, AppendState) ? outerPlanState(state) : append->as_nplans > 0 ? append->appendplans[0] : NULL;
+	if (!IsA(state, AppendState))
+		return outerPlanState(state);
+	return append->as_nplans > 0 ? append->appendplans[0] : NULL;
 }
 
 /* Returns the fallback plan's scan of the foreign table, or NULL. */

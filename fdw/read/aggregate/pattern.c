@@ -127,7 +127,10 @@ append_utf8_string_regex(Pattern *pattern, int32 typmod, const char *guard)
 		for (int j = 0; j < sequences[i].more; j++)
 			append_byte_range_class(pattern, 0x80, 0xBF);
 	}
-	append_regex_text(pattern, limited ? psprintf(")){0,%d}+", typmod - VARHDRSZ) : "))*+");
+	if (limited)
+		appendStringInfo(pattern->out, ")){0,%d}+", typmod - VARHDRSZ);
+	else
+		append_regex_text(pattern, "))*+");
 	return true;
 }
 
@@ -255,7 +258,10 @@ append_phoenix_time_regex(Pattern *pattern, const HtableCodec *codec)
 static void
 append_digit_pair_class(Pattern *pattern, bool negative, int least, int greatest)
 {
-	append_byte_range_class(pattern, negative ? 101 - least : least + 1, negative ? 101 - greatest : greatest + 1);
+	if (negative)
+		append_byte_range_class(pattern, 101 - least, 101 - greatest);
+	else
+		append_byte_range_class(pattern, least + 1, greatest + 1);
 }
 
 /*
@@ -278,11 +284,16 @@ append_one_sign_decimal_regex(Pattern *pattern, bool negative, int least_exponen
 	append_regex_text(pattern, ")");
 	append_digit_pair_class(pattern, negative, 0, 99);
 	appendStringInfo(pattern->out, "{0,%d}+", digits / 2);
-	for (int pair = 10; pair < 100 && digits % 2 == 1; pair += 10)
+	if (digits % 2 == 1)
 	{
-		append_regex_text(pattern, pair == 10 ? "(?:" : "|");
-		append_digit_pair_class(pattern, negative, pair, pair);
-		append_regex_text(pattern, pair == 90 ? ")?+" : "");
+		append_regex_text(pattern, "(?:");
+		for (int pair = 10; pair < 100; pair += 10)
+		{
+			if (pair > 10)
+				append_regex_text(pattern, "|");
+			append_digit_pair_class(pattern, negative, pair, pair);
+		}
+		append_regex_text(pattern, ")?+");
 	}
 	append_regex_text(pattern, "(?<=");
 	append_digit_pair_class(pattern, negative, 1, 99);
@@ -307,12 +318,16 @@ append_phoenix_decimal_regex(Pattern *pattern, int32 typmod)
 	for (int negative = 0; negative < 2; negative++)
 	{
 		if (typmod < 0)
-			append_one_sign_decimal_regex(pattern, negative, -DECIMAL_MAX_EXPONENT, DECIMAL_MAX_EXPONENT, 99, INT_MAX);
-		for (int exponent = -DECIMAL_MAX_EXPONENT; typmod >= 0 && exponent <= DECIMAL_MAX_EXPONENT; exponent++)
 		{
+			append_one_sign_decimal_regex(pattern, negative, -DECIMAL_MAX_EXPONENT, DECIMAL_MAX_EXPONENT, 99, INT_MAX);
+			continue;
+		}
+		for (int exponent = -DECIMAL_MAX_EXPONENT; exponent <= DECIMAL_MAX_EXPONENT; exponent++)
+		{
+			int			first_pair = 2 * exponent > whole_digits ? 9 : 99;
+
 			if (2 * exponent + scale > 0 && 2 * exponent - 1 <= whole_digits)
-				append_one_sign_decimal_regex(pattern, negative, exponent, exponent,
-											  2 * exponent > whole_digits ? 9 : 99, 2 * exponent + scale);
+				append_one_sign_decimal_regex(pattern, negative, exponent, exponent, first_pair, 2 * exponent + scale);
 		}
 	}
 	return typmod < 0 || scale >= 0;
@@ -380,7 +395,8 @@ append_postgres_float_regex(Pattern *pattern, const HtableCodec *codec)
 	{
 		htable_postgres_put_float(codec, ranges[i][0], ends[0]);
 		htable_postgres_put_float(codec, ranges[i][1], ends[1]);
-		append_regex_text(pattern, i > 0 ? "|" : "");
+		if (i > 0)
+			append_regex_text(pattern, "|");
 		append_byte_string_range_regex(pattern, ends[0], ends[1], codec->width);
 	}
 }
@@ -401,11 +417,12 @@ append_postgres_encoding_regex(Pattern *pattern, const HtableColumn *column, con
 		case INT8OID:
 		case CASHOID:
 		case UUIDOID:
-			if (codec->is_wide)
-				append_offset_binary_range_regex(pattern, codec, codec->typid == INT2OID ? PG_INT16_MIN : PG_INT32_MIN,
-												 codec->typid == INT2OID ? PG_INT16_MAX : PG_INT32_MAX);
-			else
+			if (!codec->is_wide)
 				appendStringInfo(pattern->out, ".{%d}", codec->width);
+			else if (codec->typid == INT2OID)
+				append_offset_binary_range_regex(pattern, codec, PG_INT16_MIN, PG_INT16_MAX);
+			else
+				append_offset_binary_range_regex(pattern, codec, PG_INT32_MIN, PG_INT32_MAX);
 			return true;
 		case FLOAT4OID:
 		case FLOAT8OID:
@@ -428,8 +445,10 @@ append_postgres_encoding_regex(Pattern *pattern, const HtableColumn *column, con
 			append_regex_text(pattern, "(?<!\\x20)");
 			return true;
 		case BYTEAOID:
-			append_regex_text(pattern,
-							  column->kind == HTABLE_COLUMN_KEY ? "(?:[\\x02-\\xFF]|\\x01[\\x01\\x02])*+" : ".*+");
+			if (column->kind == HTABLE_COLUMN_KEY)
+				append_regex_text(pattern, "(?:[\\x02-\\xFF]|\\x01[\\x01\\x02])*+");
+			else
+				append_regex_text(pattern, ".*+");
 			return true;
 		default:
 			return false;
@@ -454,8 +473,10 @@ htable_regex_of_decodable_values(const HtableColumn *column, const char *guard)
 		known = append_utf8_string_regex(&pattern, codec->typmod, guard);
 	else if (codec->encoding == HTABLE_ENCODING_POSTGRES)
 		known = append_postgres_encoding_regex(&pattern, column, guard);
+	else if (codec->typid == BYTEAOID && codec->width > 0)
+		appendStringInfo(pattern.out, ".{%d}", codec->width);
 	else if (codec->typid == BYTEAOID)
-		append_regex_text(&pattern, codec->width > 0 ? psprintf(".{%d}", codec->width) : psprintf("(?:%s.)*+", guard));
+		appendStringInfo(pattern.out, "(?:%s.)*+", guard);
 	else if (codec->encoding == HTABLE_ENCODING_PHOENIX)
 		known = append_phoenix_encoding_regex(&pattern, column);
 	else

@@ -20,11 +20,13 @@
 bool
 htable_filter_can_validate_column(const HtableColumn *column)
 {
-	/* In a MOB family, the reference that replaces the bytes of NULL would look like a valid bytea. */
-	if (column->typid == BYTEAOID && column->kind == HTABLE_COLUMN_CELL && column->codec->null_form.len > 0)
+	if (column->kind != HTABLE_COLUMN_CELL || column->element != 0)
 		return false;
-	return column->kind == HTABLE_COLUMN_CELL && column->element == 0 && column->missing.data == NULL &&
-		column->qualifier.len > 0 && htable_regex_of_decodable_values(column, "") != NULL;
+	/* In a MOB family, the reference that replaces the bytes of NULL would look like a valid bytea. */
+	if (column->typid == BYTEAOID && column->codec->null_form.len > 0)
+		return false;
+	return column->missing.data == NULL && column->qualifier.len > 0 &&
+		htable_regex_of_decodable_values(column, "") != NULL;
 }
 
 static rc_bytes
@@ -38,12 +40,11 @@ rc_bytes
 htable_filter_for_invalid_cells(const HtableColumn *column, bool sum, HtableHost *host)
 {
 	const char *value = sum ? SUMMABLE_INT64_REGEX : htable_regex_of_decodable_values(column, "");
+	const char *quantifier = htable_codec_empty_is_null(column->codec) ? "?" : "";
 
 	if (column->codec->null_form.len > 0)
 		value = psprintf("%s|%s", value, htable_regex_of_bytes(column->codec->null_form));
-	return make_cell_regex_filter(column,
-								  psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""),
-								  false, host);
+	return make_cell_regex_filter(column, psprintf("^(?:%s)%s\\z", value, quantifier), false, host);
 }
 
 rc_bytes
@@ -53,8 +54,9 @@ htable_not_null_filter(const HtableColumn *column, HtableHost *host)
 		return make_cell_regex_filter(column,
 									  psprintf("^%s\\z", htable_regex_of_bytes(column->codec->null_form)),
 									  false, host);
-	return htable_codec_empty_is_null(column->codec) ? make_cell_regex_filter(column, "^.", true, host) :
-		(rc_bytes) {NULL, 0};
+	if (htable_codec_empty_is_null(column->codec))
+		return make_cell_regex_filter(column, "^.", true, host);
+	return (rc_bytes) {NULL, 0};
 }
 
 /* ---- row keys ---- */
@@ -65,7 +67,9 @@ variable_length_key_part_regex(const HtableKeyPart *part, bool decoded, const ch
 {
 	const char *guard = end != NULL ? psprintf("(?!%s)", end) : "";
 
-	return decoded ? htable_regex_of_decodable_values(part->column, guard) : psprintf("(?:%s.)*+", guard);
+	if (decoded)
+		return htable_regex_of_decodable_values(part->column, guard);
+	return psprintf("(?:%s.)*+", guard);
 }
 
 /* Returns the pattern for a key part in Phoenix's encoding, by the rules of htable_phoenix_take_part; or NULL. */
@@ -73,6 +77,7 @@ static char *
 phoenix_key_part_regex(const HtableKeyPart *part, bool decoded)
 {
 	const char *null = part->last ? "\\z" : "\\z|\\x00";
+	const char *or_null = "";
 	const char *end;
 	const char *value;
 
@@ -83,8 +88,9 @@ phoenix_key_part_regex(const HtableKeyPart *part, bool decoded)
 	value = variable_length_key_part_regex(part, decoded, end);
 	if (value == NULL)
 		return NULL;
-	return psprintf("(?>(?!%s|%s)%s(?:%s)%s)", null, end, value, end,
-					part->nullable || !decoded ? psprintf("|%s", null) : "");
+	if (part->nullable || !decoded)
+		or_null = psprintf("|%s", null);
+	return psprintf("(?>(?!%s|%s)%s(?:%s)%s)", null, end, value, end, or_null);
 }
 
 /* Returns the pattern for a key part without its terminator, as htable_keypart_take finds it; or NULL. */
@@ -100,10 +106,14 @@ key_part_regex(const HtableKeyPart *part, bool decoded)
 		case HTABLE_PART_PADDED:
 			if (!decoded)
 				return psprintf(".{%d}", part->length);
-			return codec->width == part->length ? htable_regex_of_decodable_values(part->column, "") : NULL;
+			if (codec->width != part->length)
+				return NULL;
+			return htable_regex_of_decodable_values(part->column, "");
 		case HTABLE_PART_REST:
 			value = variable_length_key_part_regex(part, decoded, NULL);
-			return value != NULL && htable_codec_empty_is_null(codec) ? psprintf("(?!\\z)%s", value) : value;
+			if (value != NULL && htable_codec_empty_is_null(codec))
+				return psprintf("(?!\\z)%s", value);
+			return value;
 		case HTABLE_PART_TERMINATED:
 			/* Only a terminator that begins with an ASCII byte cannot begin inside a character. */
 			if (codec->width > 0 || codec->null_form.data != NULL || IS_HIGHBIT_SET(part->terminator.data[0]))

@@ -66,24 +66,36 @@ add_outer_scans(List *scans, PlanState *node)
 	{
 		Relation	table = ((ScanState *) node)->ss_currentRelation;
 
-		return table != NULL && htable_has_relation(RelationGetRelid(table)) ?
-			lappend(scans, &((HtableScan *) ((ForeignScanState *) node)->fdw_state)->desc) : scans;
+		if (table == NULL || !htable_has_relation(RelationGetRelid(table)))
+			return scans;
+		return lappend(scans, &((HtableScan *) ((ForeignScanState *) node)->fdw_state)->desc);
 	}
 	if (IsA(node, NestLoopState) || IsA(node, HashJoinState) || IsA(node, MergeJoinState))
 	{
 		JoinType	type = ((JoinState *) node)->jointype;
 
-		return type == JOIN_INNER || type == JOIN_LEFT || type == JOIN_SEMI || type == JOIN_ANTI ?
-			add_outer_scans(scans, outerPlanState(node)) : scans;
+		if (type == JOIN_INNER || type == JOIN_LEFT || type == JOIN_SEMI || type == JOIN_ANTI)
+			return add_outer_scans(scans, outerPlanState(node));
+		return scans;
 	}
 	if (IsA(node, ResultState) && outerPlanState(node) != NULL)
 		return add_outer_scans(scans, outerPlanState(node));
 	if (htable_is_read_ahead_node(node))
 		return add_outer_scans(scans, linitial(((CustomScanState *) node)->custom_ps));
-	for (int i = 0; IsA(node, AppendState) && i < ((AppendState *) node)->as_nplans; i++)
-		scans = add_outer_scans(scans, ((AppendState *) node)->appendplans[i]);
-	for (int i = 0; IsA(node, MergeAppendState) && i < ((MergeAppendState *) node)->ms_nplans; i++)
-		scans = add_outer_scans(scans, ((MergeAppendState *) node)->mergeplans[i]);
+	if (IsA(node, AppendState))
+	{
+		const AppendState *append = (AppendState *) node;
+
+		for (int i = 0; i < append->as_nplans; i++)
+			scans = add_outer_scans(scans, append->appendplans[i]);
+	}
+	else if (IsA(node, MergeAppendState))
+	{
+		const MergeAppendState *merge = (MergeAppendState *) node;
+
+		for (int i = 0; i < merge->ms_nplans; i++)
+			scans = add_outer_scans(scans, merge->mergeplans[i]);
+	}
 	return scans;
 }
 
@@ -118,7 +130,9 @@ rows_of_next_trial(const AdaptiveState *state)
 	if (budget < 0 || budget >= SCANS_UNTIL_CACHED * plan_item(state, ITEM_SCAN_ROWS) ||
 		(double) state->fallbacks * rows <= SMALL_SHARE * budget)
 		return rows;
-	return is_power_of_two_or_zero ? (int) Min(rows, Max(SMALL_SHARE * rows, HTABLE_READ_COST_IN_ROWS)) : 0;
+	if (!is_power_of_two_or_zero)
+		return 0;
+	return (int) Min(rows, Max(SMALL_SHARE * rows, HTABLE_READ_COST_IN_ROWS));
 }
 
 /* Other joins of the statement have extra rows of their own, as has each call of a function, but share its budget. */
@@ -187,10 +201,9 @@ begin_adaptive_join(CustomScanState *node, EState *estate, int eflags)
 {
 	AdaptiveState *state = (AdaptiveState *) node;
 	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
-	ListCell   *lc;
 
-	foreach(lc, plan->custom_plans)
-		node->custom_ps = lappend(node->custom_ps, ExecInitNode(lfirst(lc), estate, eflags));
+	foreach_ptr(Plan, child, plan->custom_plans)
+		node->custom_ps = lappend(node->custom_ps, ExecInitNode(child, estate, eflags));
 	state->scans = add_outer_scans(NIL, linitial(node->custom_ps));
 	state->extra_rows = plan_item(state, ITEM_LONG_TRIAL_ROWS) - plan_item(state, ITEM_TRIAL_ROWS);
 	Assert(state->extra_rows >= 0);

@@ -59,21 +59,28 @@ add_foreign_scan(PlannerInfo *root, const ForeignPath *path, OuterScans *scans)
 	const HtableRelInfo *info = rel->fdw_private;
 	const HtableIndexUse *use = htable_index_of_path(path);
 	bool		is_reversed = htable_path_is_reversed(path);
-	/* A scan by an index limits the loss from its own quals, by turning to other indexes. */
-	double		rows = use != NULL ? rel->rows : htable_cost_rows_read(root, rel, &info->restrictions);
+	double		rows;
 	double		ignored;
 	Cost		startup;
 	Cost		total;
 
+	/* A scan by an index limits the loss from its own quals, by turning to other indexes. */
+	rows = use != NULL ? rel->rows : htable_cost_rows_read(root, rel, &info->restrictions);
 	htable_cost_scan(root, rel, NULL, &ignored, &startup, &total);
-	scans->table_cost += use == NULL && is_reversed ? HTABLE_REVERSE_STEP_ROWS * total : total;
 	scans->rows += rows;
-	scans->examined += use != NULL ? ROWS_EXAMINED_PER_ENTRY * rows : rows;
-	scans->uses_index |= use != NULL;
 	scans->is_reversed |= is_reversed;
-	scans->sent += use != NULL ? rows : htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
-	if (use != NULL && info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR &&
-		!htable_index_fits_work_mem(use->entries))
+	if (use == NULL)
+	{
+		scans->table_cost += is_reversed ? HTABLE_REVERSE_STEP_ROWS * total : total;
+		scans->examined += rows;
+		scans->sent += htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
+		return;
+	}
+	scans->uses_index = true;
+	scans->table_cost += total;
+	scans->examined += ROWS_EXAMINED_PER_ENTRY * rows;
+	scans->sent += rows;
+	if (info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR && !htable_index_fits_work_mem(use->entries))
 	{
 		scans->may_be_refused = true;
 		scans->may_be_refused_at_once |= use->order.sorted_parts == 0;
@@ -88,7 +95,9 @@ listed_subpaths(const Path *path)
 		return ((const CustomPath *) path)->custom_paths;
 	if (IsA(path, AppendPath))
 		return ((const AppendPath *) path)->subpaths;
-	return IsA(path, MergeAppendPath) ? ((const MergeAppendPath *) path)->subpaths : NIL;
+	if (IsA(path, MergeAppendPath))
+		return ((const MergeAppendPath *) path)->subpaths;
+	return NIL;
 }
 
 /* Descends only through the nodes that pass their first rows on before they have read all. */
@@ -96,15 +105,14 @@ static void
 find_outer_scans(PlannerInfo *root, const Path *path, OuterScans *scans)
 {
 	const List *children = listed_subpaths(path);
-	const ListCell *lc;
 
 	if (IsA(path, NestPath) || IsA(path, HashPath) ||
 		(IsA(path, MergePath) && ((const MergePath *) path)->outersortkeys == NIL))
 		children = list_make1(((const JoinPath *) path)->outerjoinpath);
 	else if (htable_is_scan_path(path))
 		add_foreign_scan(root, (const ForeignPath *) path, scans);
-	foreach(lc, children)
-		find_outer_scans(root, lfirst(lc), scans);
+	foreach_ptr(const Path, child, children)
+		find_outer_scans(root, child, scans);
 }
 
 /*
@@ -118,13 +126,16 @@ rows_of_largest_lookup(PlannerInfo *root, const Path *scan)
 
 	foreach_ptr(const RestrictInfo, clause, scan->param_info->ppi_clauses)
 	{
+		Node	   *scanned_side;
 		Selectivity most_common;
 
 		if (clause->mergeopfamilies == NIL)
 			continue;
-		estimate_hash_bucket_stats(root, bms_overlap(clause->left_relids, scan->parent->relids) ?
-								   get_leftop(clause->clause) : get_rightop(clause->clause), 1, &most_common,
-								   &(Selectivity) {0});
+		if (bms_overlap(clause->left_relids, scan->parent->relids))
+			scanned_side = get_leftop(clause->clause);
+		else
+			scanned_side = get_rightop(clause->clause);
+		estimate_hash_bucket_stats(root, scanned_side, 1, &most_common, &(Selectivity) {0});
 		least = Min(least, most_common);
 	}
 	return isinf(least) ? 0 : least * scan->parent->tuples;
@@ -135,7 +146,6 @@ static double
 rows_of_largest_lookups(PlannerInfo *root, const Path *path)
 {
 	const List *children = listed_subpaths(path);
-	const ListCell *lc;
 	double		rows = 0;
 
 	if (IsA(path, NestPath) || IsA(path, HashPath) || IsA(path, MergePath))
@@ -148,8 +158,8 @@ rows_of_largest_lookups(PlannerInfo *root, const Path *path)
 		children = list_make1(((const GatherPath *) path)->subpath);
 	else if (htable_is_scan_path(path) && path->param_info != NULL)
 		rows = rows_of_largest_lookup(root, path);
-	foreach(lc, children)
-		rows += rows_of_largest_lookups(root, lfirst(lc));
+	foreach_ptr(const Path, child, children)
+		rows += rows_of_largest_lookups(root, child);
 	return rows;
 }
 
@@ -169,13 +179,17 @@ clauses_have_statistics(PlannerInfo *root, const RelOptInfo *rel, const List *cl
 			has_statistics = clauses_have_statistics(root, rel, ((BoolExpr *) clause)->args);
 			continue;
 		}
-		if (!IsA(clause, OpExpr) && !IsA(clause, ScalarArrayOpExpr))
-			examine_variable(root, IsA(clause, NullTest) ? (Node *) ((NullTest *) clause)->arg : clause, rel->relid,
-							 &column);
-		else if (!get_restriction_variable(root, IsA(clause, OpExpr) ? ((OpExpr *) clause)->args :
-										   ((ScalarArrayOpExpr *) clause)->args, rel->relid, &column,
-										   &(Node *) {NULL}, &(bool) {0}))
-			return false;
+		if (IsA(clause, OpExpr) || IsA(clause, ScalarArrayOpExpr))
+		{
+			List	   *args = IsA(clause, OpExpr) ? ((OpExpr *) clause)->args : ((ScalarArrayOpExpr *) clause)->args;
+
+			if (!get_restriction_variable(root, args, rel->relid, &column, &(Node *) {NULL}, &(bool) {0}))
+				return false;
+		}
+		else if (IsA(clause, NullTest))
+			examine_variable(root, (Node *) ((NullTest *) clause)->arg, rel->relid, &column);
+		else
+			examine_variable(root, clause, rel->relid, &column);
 		has_statistics = HeapTupleIsValid(column.statsTuple) || column.isunique;
 		ReleaseVariableStats(column);
 	}
@@ -285,8 +299,13 @@ may_run_twice(PlannerInfo *root)
 	const Query *query = root->parse;
 	List	   *expressions = list_make1(query->jointree);
 
-	if (query->limitCount != NULL ? !htable_limit_counts_joined_rows(root) :
-		!htable_may_stop_early(root, root->sort_pathkeys) || query->commandType != CMD_SELECT || root->rowMarks != NIL)
+	if (query->limitCount != NULL)
+	{
+		if (!htable_limit_counts_joined_rows(root))
+			return false;
+	}
+	else if (!htable_may_stop_early(root, root->sort_pathkeys) || query->commandType != CMD_SELECT ||
+			 root->rowMarks != NIL)
 		return false;
 	/* These relations include partitions and inheritance children. */
 	for (int relid = 1; relid < root->simple_rel_array_size; relid++)
@@ -314,15 +333,17 @@ rows_of_trial(const OuterScans *scans, const Path *safe, double largest)
 	double		lookups = rows_examined_by_lookups(safe->total_cost);
 	double		room = TRIAL_SHARE_OF_BUDGET * (examined_rows_budget() - lookups);
 	double		worst = Max(lookups, ROWS_EXAMINED_PER_ENTRY * largest);
-	double		rows = Min(scans->uses_index ? TRIAL_SHARE_BY_INDEX * worst : worst, room) *
-		scans->sent / scans->examined;
+	double		allowed = scans->uses_index ? TRIAL_SHARE_BY_INDEX * worst : worst;
+	double		rows = Min(allowed, room) * scans->sent / scans->examined;
 
 	if (scans->uses_index)
 		return scans->may_be_refused_at_once ? 0 : floor(rows);
 	/* HTABLE_READ_COST_IN_ROWS is also the size of a scan's first response. */
 	if (rows < HTABLE_READ_COST_IN_ROWS)
 		return 0;
-	return floor(scans->is_reversed ? Max(rows / HTABLE_REVERSE_STEP_ROWS, HTABLE_READ_COST_IN_ROWS) : rows);
+	if (scans->is_reversed)
+		rows = Max(rows / HTABLE_REVERSE_STEP_ROWS, HTABLE_READ_COST_IN_ROWS);
+	return floor(rows);
 }
 
 /* Returns the path, an adaptive join in its place, or NULL if only the safe path should remain. */
@@ -338,8 +359,9 @@ guard_path(PlannerInfo *root, Path *path, Path *safe)
 	if (!may_run_twice(root))
 		return may_fail(&scans) ? NULL : path;
 	longest = rows_of_trial(&scans, safe, rows_of_largest_lookups(root, safe));
-	return longest > 0 ?
-		htable_adaptive_join_path(root, path, safe, rows_of_trial(&scans, safe, 0), longest, scans.examined) : NULL;
+	if (longest > 0)
+		return htable_adaptive_join_path(root, path, safe, rows_of_trial(&scans, safe, 0), longest, scans.examined);
+	return NULL;
 }
 
 void
@@ -352,13 +374,13 @@ htable_guard_risky_join_paths(PlannerInfo *root, RelOptInfo *rel)
 
 	if (!htable_enable_adaptive_join || root->tuple_fraction <= 0 || !bms_is_subset(root->all_baserels, rel->relids))
 		return;
-	foreach(lc, rel->pathlist)
+	foreach_ptr(Path, path, rel->pathlist)
 	{
-		Path	   *path = lfirst(lc) == safe ? safe : guard_path(root, lfirst(lc), safe);
+		Path	   *guarded = path == safe ? safe : guard_path(root, path, safe);
 
-		if (path != NULL)
-			paths = lappend(paths, path);
-		has_guarded |= path != lfirst(lc);
+		if (guarded != NULL)
+			paths = lappend(paths, guarded);
+		has_guarded |= guarded != path;
 	}
 	if (!has_guarded)
 		return;

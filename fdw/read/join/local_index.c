@@ -35,17 +35,22 @@ static const PlannerInfo *examined_root = NULL;
 static bool
 query_has_htable(const Query *query, bool is_exact)
 {
-	foreach_ptr(const RangeTblEntry, entry, query != NULL ? query->rtable : NIL)
+	if (query == NULL)
+		return false;
+	foreach_ptr(const RangeTblEntry, entry, query->rtable)
 	{
+		List	   *relids;
+
 		if (entry->rtekind == RTE_SUBQUERY && query_has_htable(entry->subquery, is_exact))
 			return true;
 		if (entry->rtekind != RTE_RELATION || (entry->relkind != RELKIND_FOREIGN_TABLE && !entry->inh))
 			continue;
 		if (!is_exact)
 			return true;
-		foreach_oid(oid, entry->inh ? find_all_inheritors(entry->relid, NoLock, NULL) : list_make1_oid(entry->relid))
+		relids = entry->inh ? find_all_inheritors(entry->relid, NoLock, NULL) : list_make1_oid(entry->relid);
+		foreach_oid(relid, relids)
 		{
-			if (htable_has_relation(oid))
+			if (htable_has_relation(relid))
 				return true;
 		}
 	}
@@ -74,8 +79,8 @@ statement_has_htable(const PlannerInfo *root, bool is_exact)
 	found = false;
 	for (const PlannerInfo *level = root; level != NULL && !found; level = level->parent_root)
 		found = query_has_htable(level->parse, is_exact);
-	foreach_node(PlannerInfo, info, root->glob->subroots)
-		found = found || query_has_htable(info->parse, is_exact);
+	foreach_node(PlannerInfo, subroot, root->glob->subroots)
+		found = found || query_has_htable(subroot->parse, is_exact);
 	if (found && !is_exact)
 		return true;
 	htable_at_reset(root->planner_cxt, forget_examined_root, NULL);
@@ -85,18 +90,30 @@ statement_has_htable(const PlannerInfo *root, bool is_exact)
 
 /* ---- the copies of indexes ---- */
 
+static bool
+is_equality_of_strings(Oid opno)
+{
+	return opno == TextEqualOperator || opno == BpcharEqualOperator;
+}
+
 /* If the clause is "=" or "= ANY" of strings, returns the address of its collation, and sets *args. */
 static Oid *
 collation_of_equality(Expr *clause, List **args)
 {
 	OpExpr	   *op = (OpExpr *) clause;
 	ScalarArrayOpExpr *any = (ScalarArrayOpExpr *) clause;
-	Oid			opno = IsA(clause, OpExpr) ? op->opno : IsA(clause, ScalarArrayOpExpr) ? any->opno : InvalidOid;
 
-	if (opno != TextEqualOperator && opno != BpcharEqualOperator)
-		return NULL;
-	*args = IsA(clause, OpExpr) ? op->args : any->args;
-	return IsA(clause, OpExpr) ? &op->inputcollid : &any->inputcollid;
+	if (IsA(clause, OpExpr) && is_equality_of_strings(op->opno))
+	{
+		*args = op->args;
+		return &op->inputcollid;
+	}
+	if (IsA(clause, ScalarArrayOpExpr) && is_equality_of_strings(any->opno))
+	{
+		*args = any->args;
+		return &any->inputcollid;
+	}
+	return NULL;
 }
 
 static void
@@ -104,8 +121,9 @@ examine_operand(CollationSearch *search, Node *operand, Oid collation)
 {
 	Oid			own = search->index->indexcollations[search->column];
 
-	if (collation != own && OidIsValid(collation) && match_index_to_operand(operand, search->column, search->index) &&
-		get_collation_isdeterministic(collation) && get_collation_isdeterministic(own))
+	if (collation == own || !OidIsValid(collation) || !match_index_to_operand(operand, search->column, search->index))
+		return;
+	if (get_collation_isdeterministic(collation) && get_collation_isdeterministic(own))
 		search->found = collation;
 }
 
@@ -119,18 +137,18 @@ examine_member(PlannerInfo *root, RelOptInfo *rel, EquivalenceClass *ec, Equival
 static void
 examine_clauses(CollationSearch *search, const List *clauses)
 {
-	ListCell   *lc;
-
-	foreach(lc, clauses)
+	foreach_ptr(Expr, expr, clauses)
 	{
-		Expr	   *clause = IsA(lfirst(lc), RestrictInfo) ? lfirst_node(RestrictInfo, lc)->clause : lfirst(lc);
+		Expr	   *clause = IsA(expr, RestrictInfo) ? ((RestrictInfo *) expr)->clause : expr;
 		List	   *args = NIL;
 		const Oid  *collation = collation_of_equality(clause, &args);
 
 		if (IsA(clause, BoolExpr))
 			examine_clauses(search, ((BoolExpr *) clause)->args);
-		for (int i = 0; collation != NULL && i < list_length(args); i++)
-			examine_operand(search, list_nth(args, i), *collation);
+		if (collation == NULL)
+			continue;
+		foreach_ptr(Node, operand, args)
+			examine_operand(search, operand, *collation);
 	}
 }
 
@@ -141,7 +159,9 @@ index_with_compared_collations(PlannerInfo *root, IndexOptInfo *index)
 	IndexOptInfo *copy = index;
 	Size		size = sizeof(Oid) * index->nkeycolumns;
 
-	for (int i = 0; i < index->nkeycolumns && (index->relam == BTREE_AM_OID || index->relam == HASH_AM_OID); i++)
+	if (index->relam != BTREE_AM_OID && index->relam != HASH_AM_OID)
+		return index;
+	for (int i = 0; i < index->nkeycolumns; i++)
 	{
 		CollationSearch search = {index, i};
 
@@ -190,16 +210,15 @@ adapt_index_path(PlannerInfo *root, IndexPath *path, IndexOptInfo *index)
 	Bitmapset  *has_equality = NULL;
 	Bitmapset  *has_filter = NULL;
 	List	   *kept = NIL;
-	ListCell   *lc;
 
 	for (int i = 0; i < index->nkeycolumns; i++)
 	{
 		if (path->indexinfo->indexcollations[i] != index->indexcollations[i])
 			unordered = bms_add_member(unordered, i);
 	}
-	foreach(lc, path->indexclauses)
+	foreach_ptr(IndexClause, original, path->indexclauses)
 	{
-		IndexClause *clause = lfirst(lc);
+		IndexClause *clause = original;
 		Oid			own = index->indexcollations[clause->indexcol];
 		bool		differs = path->indexinfo->indexcollations[clause->indexcol] != own;
 
@@ -208,11 +227,12 @@ adapt_index_path(PlannerInfo *root, IndexPath *path, IndexOptInfo *index)
 			differs |= bms_is_member(indexcol, unordered);
 		if (differs && (clause = equality_in_collation(root, clause, own)) == NULL)
 		{
-			has_filter = bms_add_member(has_filter, lfirst_node(IndexClause, lc)->indexcol);
+			has_filter = bms_add_member(has_filter, original->indexcol);
 			continue;
 		}
 		kept = lappend(kept, clause);
-		has_equality = differs ? bms_add_member(has_equality, clause->indexcol) : has_equality;
+		if (differs)
+			has_equality = bms_add_member(has_equality, clause->indexcol);
 		/* A single value is in order in every collation. */
 		if (IsA(linitial_node(RestrictInfo, clause->indexquals)->clause, OpExpr))
 			unordered = bms_del_member(unordered, clause->indexcol);
@@ -231,25 +251,28 @@ adapt_index_path(PlannerInfo *root, IndexPath *path, IndexOptInfo *index)
 static bool
 adapt_path(PlannerInfo *root, Path *path, const List *copies)
 {
-	ListCell   *lc;
+	List	   *children;
 
 	if (IsA(path, BitmapHeapPath))
 		return adapt_path(root, ((BitmapHeapPath *) path)->bitmapqual, copies);
 	if (IsA(path, IndexPath))
 	{
-		foreach(lc, path->parent->indexlist)
+		foreach_ptr(IndexOptInfo, index, path->parent->indexlist)
 		{
-			const IndexOptInfo *copy = list_nth(copies, foreach_current_index(lc));
+			const IndexOptInfo *copy = list_nth(copies, foreach_current_index(index));
 
-			if (((IndexPath *) path)->indexinfo == copy && copy != lfirst(lc))
-				return adapt_index_path(root, (IndexPath *) path, lfirst(lc));
+			if (((IndexPath *) path)->indexinfo == copy && copy != index)
+				return adapt_index_path(root, (IndexPath *) path, index);
 		}
 		return true;
 	}
-	foreach(lc, IsA(path, BitmapAndPath) ? ((BitmapAndPath *) path)->bitmapquals :
-			castNode(BitmapOrPath, path)->bitmapquals)
+	if (IsA(path, BitmapAndPath))
+		children = ((BitmapAndPath *) path)->bitmapquals;
+	else
+		children = castNode(BitmapOrPath, path)->bitmapquals;
+	foreach_ptr(Path, child, children)
 	{
-		if (!adapt_path(root, lfirst(lc), copies))
+		if (!adapt_path(root, child, copies))
 			return false;
 	}
 	return true;
@@ -276,29 +299,30 @@ void
 htable_add_local_index_paths(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *table)
 {
 	List	   *copies = NIL;
-	ListCell   *lc;
+	bool		is_only_relation = root->simple_rel_array_size <= 2 && root->parent_root == NULL &&
+		root->glob->subroots == NIL;
 
-	if (!htable_enable_local_index || table->inh || table->tablesample != NULL ||
-		(root->simple_rel_array_size <= 2 && root->parent_root == NULL && root->glob->subroots == NIL) ||
-		!statement_has_htable(root, false))
+	if (!htable_enable_local_index || table->inh || table->tablesample != NULL)
 		return;
-	foreach(lc, rel->indexlist)
+	if (is_only_relation || !statement_has_htable(root, false))
+		return;
+	foreach_ptr(IndexOptInfo, index, rel->indexlist)
 	{
-		IndexOptInfo *copy = index_with_compared_collations(root, lfirst(lc));
+		IndexOptInfo *copy = index_with_compared_collations(root, index);
 
-		if (copy == lfirst(lc))
+		if (copy == index)
 			continue;
 		if (copies == NIL)
 			copies = list_copy(rel->indexlist);
-		lfirst(list_nth_cell(copies, foreach_current_index(lc))) = copy;
+		lfirst(list_nth_cell(copies, foreach_current_index(index))) = copy;
 	}
 	/* WHERE CURRENT OF needs its TID scan. */
 	if (copies == NIL || IS_DUMMY_REL(rel) || IsA(linitial(rel->pathlist), TidPath) ||
 		!statement_has_htable(root, true))
 		return;
-	foreach(lc, paths_of_indexes(root, rel, copies))
+	foreach_ptr(Path, path, paths_of_indexes(root, rel, copies))
 	{
-		if (adapt_path(root, lfirst(lc), copies))
-			add_path(rel, lfirst(lc));
+		if (adapt_path(root, path, copies))
+			add_path(rel, path);
 	}
 }

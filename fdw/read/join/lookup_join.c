@@ -28,14 +28,15 @@
 static bool
 may_be_lookup_join_inner(PlannerInfo *root, const Path *path)
 {
-	ListCell   *lc;
-
 	if (path->param_info == NULL)
 		return false;
-	foreach(lc, IsA(path, AppendPath) ? ((const AppendPath *) path)->subpaths : NIL)
+	if (IsA(path, AppendPath))
 	{
-		if (may_be_lookup_join_inner(root, lfirst(lc)))
-			return true;
+		foreach_ptr(const Path, partition, ((const AppendPath *) path)->subpaths)
+		{
+			if (may_be_lookup_join_inner(root, partition))
+				return true;
+		}
 	}
 	/*
 	 * With an :as_of column, each outer row may ask for a different point in time.  A batch has no time range, so
@@ -51,7 +52,6 @@ static Path *
 batched_inner_path(PlannerInfo *root, Path *path, HtableLookupPlan *lookup)
 {
 	AppendPath *copy;
-	ListCell   *lc;
 
 	if (!may_be_lookup_join_inner(root, path))
 		return path;
@@ -60,8 +60,8 @@ batched_inner_path(PlannerInfo *root, Path *path, HtableLookupPlan *lookup)
 	copy = makeNode(AppendPath);
 	memcpy(copy, path, sizeof(AppendPath));
 	copy->subpaths = NIL;
-	foreach(lc, ((AppendPath *) path)->subpaths)
-		copy->subpaths = lappend(copy->subpaths, batched_inner_path(root, lfirst(lc), lookup));
+	foreach_ptr(Path, partition, ((AppendPath *) path)->subpaths)
+		copy->subpaths = lappend(copy->subpaths, batched_inner_path(root, partition, lookup));
 	return (Path *) copy;
 }
 
@@ -81,14 +81,13 @@ static Cost
 batched_lookup_cost(PlannerInfo *root, const Path *inner, double rows)
 {
 	Cost		sum = 0;
-	ListCell   *lc;
 
 	if (!may_be_lookup_join_inner(root, inner))
 		return inner->total_cost * rows;
 	if (!IsA(inner, AppendPath))
 		return htable_cost_lookup(inner, rows, HTABLE_MAX_READ_AHEAD_ROWS);
-	foreach(lc, ((const AppendPath *) inner)->subpaths)
-		sum += batched_lookup_cost(root, lfirst(lc), rows);
+	foreach_ptr(const Path, partition, ((const AppendPath *) inner)->subpaths)
+		sum += batched_lookup_cost(root, partition, rows);
 	return sum;
 }
 
@@ -98,8 +97,9 @@ has_at_most_one_row(const RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 
-	return IS_SIMPLE_REL(rel) && info != NULL && rel->fdwroutine != NULL && htable_is_ours(rel->fdwroutine) &&
-		info->restrictions.keys == 1 && info->mapping->options->shape == HTABLE_SHAPE_ROW;
+	if (!IS_SIMPLE_REL(rel) || info == NULL || rel->fdwroutine == NULL || !htable_is_ours(rel->fdwroutine))
+		return false;
+	return info->restrictions.keys == 1 && info->mapping->options->shape == HTABLE_SHAPE_ROW;
 }
 
 static void
@@ -111,11 +111,12 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, Path *found, bool p
 	NestPath   *path;
 	Path	   *ahead = htable_read_ahead_path(outer, lookup);
 	Cost		nestloop_cost;
-	double		keys = partial ? join->outer->rows / htable_cost_servers_gain(Max(join->outer->rows / outer->rows, 1)) :
-		outer->rows;
+	double		keys = outer->rows;
 
 	if (ahead == NULL)
 		return;
+	if (partial)
+		keys = join->outer->rows / htable_cost_servers_gain(Max(join->outer->rows / outer->rows, 1));
 	compat_initial_cost_nestloop(join->root, &workspace, join->type, ahead, inner, partial, join->extra);
 	path = create_nestloop_path(join->root, join->rel, join->type, &workspace, join->extra, ahead, inner,
 								join->extra->restrictlist,
@@ -170,20 +171,34 @@ add_lookup_joins_for_inner(JoinArguments *join, Path *inner)
 		add_lookup_joins_per_outer_path(join, inner, join->outer->partial_pathlist, true);
 }
 
+static bool
+join_type_allows_lookups(JoinType type)
+{
+	switch (type)
+	{
+		case JOIN_INNER:
+		case JOIN_LEFT:
+		case JOIN_SEMI:
+		case JOIN_ANTI:
+		case JOIN_UNIQUE_OUTER:
+			return true;
+		default:
+			return false;
+	}
+}
+
 void
 htable_add_lookup_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
 							 JoinPathExtraData *extra)
 {
 	JoinArguments join = {root, rel, outer, type, extra};
-	ListCell   *lc;
 
 	if (!htable_enable_lookup_join || !compat_nestloop_is_enabled(extra) || !bms_is_empty(rel->lateral_relids) ||
-		(type != JOIN_INNER && type != JOIN_LEFT && type != JOIN_SEMI && type != JOIN_ANTI &&
-		 type != JOIN_UNIQUE_OUTER))
+		!join_type_allows_lookups(type))
 		return;
-	foreach(lc, inner->pathlist)
+	foreach_ptr(Path, path, inner->pathlist)
 	{
-		if (may_be_lookup_join_inner(root, lfirst(lc)))
-			add_lookup_joins_for_inner(&join, lfirst(lc));
+		if (may_be_lookup_join_inner(root, path))
+			add_lookup_joins_for_inner(&join, path);
 	}
 }

@@ -137,8 +137,9 @@ htable_read_ahead_path(Path *outer, HtableLookupPlan *lookup)
 	if (path == NULL)
 		return NULL;
 	path->custom_private = list_make1(lookup);
-	return contains_row_identity_var((Node *) outer->pathtarget->exprs, NULL) ?
-		wrap_in_append(&path->path) : &path->path;
+	if (contains_row_identity_var((Node *) outer->pathtarget->exprs, NULL))
+		return wrap_in_append(&path->path);
+	return &path->path;
 }
 
 /* Plans the read-ahead node.  It ignores `clauses`, since the path below already evaluates them. */
@@ -201,8 +202,6 @@ begin_read_ahead_node(CustomScanState *node, EState *estate, int eflags)
 	ReadAheadState *state = (ReadAheadState *) node;
 	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
 	int			param = intVal(linitial(plan->custom_private));
-	int			i = 0;
-	ListCell   *lc;
 
 	node->custom_ps = list_make1(ExecInitNode(linitial(plan->custom_plans), estate, eflags));
 	/* The join values are computed directly from the child plan's slots, whose type is not fixed. */
@@ -212,10 +211,11 @@ begin_read_ahead_node(CustomScanState *node, EState *estate, int eflags)
 	state->exprs = ExecInitExprList(plan->custom_exprs, &node->ss.ps);
 	state->ahead.nvalues = list_length(state->exprs);
 	state->types = palloc(sizeof(TypeLenByVal) * Max(state->ahead.nvalues, 1));
-	foreach(lc, plan->custom_exprs)
+	foreach_ptr(const Node, expr, plan->custom_exprs)
 	{
-		get_typlenbyval(exprType(lfirst(lc)), &state->types[i].len, &state->types[i].by_value);
-		i++;
+		TypeLenByVal *type = &state->types[foreach_current_index(expr)];
+
+		get_typlenbyval(exprType(expr), &type->len, &type->by_value);
 	}
 	state->ahead.current = -1;
 	state->batch_size = first_batch_size(state);
@@ -230,17 +230,17 @@ store_join_values(ReadAheadState *state, TupleTableSlot *slot, int row)
 {
 	ExprContext *econtext = state->css.ss.ps.ps_ExprContext;
 	Size		index = (Size) row * state->ahead.nvalues;
-	int			i = 0;
-	ListCell   *lc;
 
 	econtext->ecxt_scantuple = slot;
-	foreach(lc, state->exprs)
+	foreach_ptr(ExprState, expr, state->exprs)
 	{
-		const TypeLenByVal *type = &state->types[i++];
-		Datum		value = ExecEvalExprSwitchContext(lfirst(lc), econtext, &state->ahead.nulls[index]);
+		const TypeLenByVal *type = &state->types[foreach_current_index(expr)];
+		Datum		value = ExecEvalExprSwitchContext(expr, econtext, &state->ahead.nulls[index]);
 
-		state->ahead.values[index] = state->ahead.nulls[index] ? (Datum) 0 :
-			datumCopy(value, type->by_value, type->len);
+		if (state->ahead.nulls[index])
+			state->ahead.values[index] = (Datum) 0;
+		else
+			state->ahead.values[index] = datumCopy(value, type->by_value, type->len);
 		index++;
 	}
 	ResetExprContext(econtext);
@@ -314,13 +314,13 @@ explain_read_ahead_node(CustomScanState *node, List *ancestors, ExplainState *es
 {
 	const HtableOuterBatch *ahead = &((ReadAheadState *) node)->ahead;
 	int64		calls = 0;
-	ListCell   *lc;
+	double		keys_per_batch = ahead->reads > 0 ? (double) ahead->keys / ahead->reads : 0;
 
 	if (!es->analyze)
 		return;
-	foreach(lc, ahead->scans)
-		calls += htable_counters_get(lfirst(lc)).stats.rpcs;
-	ExplainPropertyFloat("Keys per Batch", NULL, ahead->reads > 0 ? (double) ahead->keys / ahead->reads : 0, 0, es);
+	foreach_ptr(ForeignScanState, scan, ahead->scans)
+		calls += htable_counters_get(scan).stats.rpcs;
+	ExplainPropertyFloat("Keys per Batch", NULL, keys_per_batch, 0, es);
 	ExplainPropertyInteger("HBase Calls", NULL, calls, es);
 }
 

@@ -91,8 +91,6 @@ htable_rescan_children(CustomScanState *node)
 void
 htable_end_children(CustomScanState *node)
 {
-	ListCell   *lc;
-
-	foreach(lc, node->custom_ps)
-		ExecEndNode(lfirst(lc));
+	foreach_ptr(PlanState, child, node->custom_ps)
+		ExecEndNode(child);
 }

@@ -88,9 +88,12 @@ add_counters(HtableCounters *sum, const HtableCounters *more)
 static void
 collect_worker_counters(ForeignScanState *node)
 {
-	SharedScanCounters *table = node->ss.ps.worker_instrument != NULL ? lock_shared_scan_counters() : NULL;
+	SharedScanCounters *table;
 	ScanWorkerCounters *entry;
 
+	if (node->ss.ps.worker_instrument == NULL)
+		return;
+	table = lock_shared_scan_counters();
 	if (table == NULL)
 		return;
 	entry = find_counters_of_scan(table, node, MyProcPid, false);
@@ -118,8 +121,11 @@ void
 htable_counters_end(ForeignScanState *node)
 {
 	HtableCounters own = htable_counters_get(node);
-	SharedScanCounters *table = IsParallelWorker() ? lock_shared_scan_counters() : NULL;
+	SharedScanCounters *table;
 
+	if (!IsParallelWorker())
+		return;
+	table = lock_shared_scan_counters();
 	if (table == NULL)
 		return;
 	add_counters(&find_counters_of_scan(table, node, MyProc->lockGroupLeader->pid, true)->sum, &own);

@@ -8,7 +8,9 @@
 static bool
 parameters_may_change_unnoticed(const EState *estate)
 {
-	foreach_node(PlanRowMark, mark, estate->es_epq_active != NULL ? estate->es_plannedstmt->rowMarks : NIL)
+	if (estate->es_epq_active == NULL)
+		return false;
+	foreach_node(PlanRowMark, mark, estate->es_plannedstmt->rowMarks)
 	{
 		if (mark->strength != LCS_NONE)
 			return true;
@@ -65,8 +67,10 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 
 	/* The stages added next receive a request whose operand values and key ranges have been computed. */
 	top = htable_stage_create(&htable_read_stage, desc, top);
-	if (seek != NULL)
-		top = htable_stage_create(has_signed_cells ? &htable_sign_stage : &htable_seek_stage, desc, top);
+	if (has_signed_cells)
+		top = htable_stage_create(&htable_sign_stage, desc, top);
+	else if (seek != NULL)
+		top = htable_stage_create(&htable_seek_stage, desc, top);
 	if (may_cache_rows_for_rescan(desc) && !has_signed_cells)
 		top = htable_stage_create(&htable_spool_stage, desc, top);
 

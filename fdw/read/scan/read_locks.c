@@ -30,28 +30,45 @@ context_of_locks(const EState *estate)
 }
 
 /* Tables whose rows the query changes or locks are left out: it would wait for a holder, and block its COMMIT. */
-void
-htable_read_locks_take(const EState *estate)
+static List *
+names_of_tables_to_lock(const EState *estate)
 {
-	MemoryContext caller = MemoryContextSwitchTo(context_of_locks(estate));
 	List	   *names = NIL;
-	ListCell   *lc;
 
-	foreach_ptr(const RangeTblEntry, entry, IsParallelWorker() ? NIL : estate->es_range_table)
+	if (IsParallelWorker())
+		return NIL;
+	foreach_ptr(const RangeTblEntry, entry, estate->es_range_table)
 	{
 		if (entry->rtekind == RTE_RELATION && entry->rellockmode == AccessShareLock &&
 			htable_has_relation(entry->relid) && htable_table_options(entry->relid)->can->has_servers)
 			names = lappend(names, htable_hbase_table_of(entry->relid));
 	}
-	htable_table_lock_for_reads(names);
-	foreach(lc, outermost != NULL ? names : NIL)
+	return names;
+}
+
+/* Locks the tables of a function's query for the rest of the outermost query.  May change the memory context. */
+static void
+lock_for_outermost_query(const List *names)
+{
+	foreach_ptr(char, name, names)
 	{
-		if (list_member(locked_by_functions, &(String) {T_String, lfirst(lc)}))
+		if (list_member(locked_by_functions, &(String) {T_String, name}))
 			continue;
 		MemoryContextSwitchTo(context_of_locks(outermost));
-		htable_table_lock_for_reads(list_make1(lfirst(lc)));
-		locked_by_functions = lappend(locked_by_functions, makeString(pstrdup(lfirst(lc))));
+		htable_table_lock_for_reads(list_make1(name));
+		locked_by_functions = lappend(locked_by_functions, makeString(pstrdup(name)));
 	}
+}
+
+void
+htable_read_locks_take(const EState *estate)
+{
+	MemoryContext caller = MemoryContextSwitchTo(context_of_locks(estate));
+	List	   *names = names_of_tables_to_lock(estate);
+
+	htable_table_lock_for_reads(names);
+	if (outermost != NULL)
+		lock_for_outermost_query(names);
 	MemoryContextSwitchTo(caller);
 }
 

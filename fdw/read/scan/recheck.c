@@ -62,8 +62,11 @@ store_row_by_column_names(HeapTupleHeader row, Oid relid, TupleTableSlot *slot)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
-		AttrNumber	attnum = att->attisdropped ? InvalidAttrNumber : get_attnum(relid, NameStr(att->attname));
+		AttrNumber	attnum;
 
+		if (att->attisdropped)
+			continue;
+		attnum = get_attnum(relid, NameStr(att->attname));
 		if (attnum > 0)
 			slot->tts_values[attnum - 1] = heap_getattr(&tuple, i + 1, desc, &slot->tts_isnull[attnum - 1]);
 	}
@@ -84,5 +87,7 @@ htable_recheck_next(ForeignScanState *node, const ExecAuxRowMark *mark)
 		return slot;
 	store_row_by_column_names(row, RelationGetRelid(node->ss.ss_currentRelation), slot);
 	econtext->ecxt_scantuple = slot;
-	return ExecQual(node->fdw_recheck_quals, econtext) ? slot : ExecClearTuple(slot);
+	if (!ExecQual(node->fdw_recheck_quals, econtext))
+		return ExecClearTuple(slot);
+	return slot;
 }

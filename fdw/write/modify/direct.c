@@ -210,6 +210,7 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 	const HtableDirect *direct = scan->direct;
 	rc_writer_stats stats;
 	StringInfoData column;
+	const char *mutation = "read, then Put";
 
 	htable_explain_pushed(node, es);
 	if (es->verbose)
@@ -217,10 +218,9 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 	htable_route_explain(direct->modify, es);
 	initStringInfo(&column);
 	htable_append_column(&column, direct->column->family, direct->column->qualifier);
-	ExplainPropertyText("HBase Mutation",
-						direct->tries_blindly &&
-						(direct->sign != 0 || !htable_write_may_change_encoding(direct->column)) ?
-						psprintf("%s if %s has a value", direct->way->mutation, column.data) : "read, then Put", es);
+	if (direct->tries_blindly && (direct->sign != 0 || !htable_write_may_change_encoding(direct->column)))
+		mutation = psprintf("%s if %s has a value", direct->way->mutation, column.data);
+	ExplainPropertyText("HBase Mutation", mutation, es);
 	if (!es->analyze || !es->verbose || direct->modify->apply == NULL)
 		return;
 	htable_sender_get_stats(direct->modify->apply->sender, &stats);

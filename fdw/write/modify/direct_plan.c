@@ -57,7 +57,9 @@ why_table_bars_direct_update(const HtableMapping *mapping)
 		return "The table has the option \"mvcc\".";
 	if (!independent)
 		return "The table has a check constraint or a generated column.";
-	return mapping->row_ttl > 0 ? "The table has the option \"row_ttl\"." : NULL;
+	if (mapping->row_ttl > 0)
+		return "The table has the option \"row_ttl\".";
+	return NULL;
 }
 
 /* Does RETURNING show nothing but the key and the column? */
@@ -223,8 +225,9 @@ why_update_needs_scan(PlannerInfo *root, ModifyTable *plan, Index rti, const Hta
 		return "The column has an index.";
 	if (!returns_only_key_and_column(plan, rti, mapping, column->attnum))
 		return "RETURNING shows other columns.";
-	*expr = htable_column_is_counter(column) ?
-		htable_increment_amount((Node *) assigned, rti, column->attnum, sign, NULL) : NULL;
+	*expr = NULL;
+	if (htable_column_is_counter(column))
+		*expr = htable_increment_amount((Node *) assigned, rti, column->attnum, sign, NULL);
 	if (*expr != NULL && planned.cell_conds != NIL)
 		return "An Increment cannot have conditions on cells.";
 	if (*expr != NULL)
