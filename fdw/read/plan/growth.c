@@ -96,12 +96,12 @@ htable_growth_plan_item(const HtableRelInfo *info)
 void
 htable_growth_check_plan(const HtableScanDesc *desc)
 {
-	Integer    *most_rows = htable_plan_item(desc, HTABLE_PRIVATE_REPLAN_ROWS);
+	int			most_rows = desc->plan.replan_rows;
 	const HtableTableSize *size;
 
-	if (most_rows == NULL || IsParallelWorker())
+	if (most_rows == 0 || IsParallelWorker())
 		return;
 	size = htable_sizes_get(desc->mapping, compat_scan_user(desc->node));
-	if (size != NULL && current_rows(desc->mapping, size) > intVal(most_rows))
+	if (size != NULL && current_rows(desc->mapping, size) > most_rows)
 		ResetPlanCache();
 }

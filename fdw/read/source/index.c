@@ -324,11 +324,10 @@ htable_indexes_find(const HtableMapping *table, Oid userid, List **relids)
 /* ---- execution ---- */
 
 HtableIndex *
-htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
+htable_index_rebuild_from_plan(const HtableMapping *table, const HtablePlannedIndexSearch *planned)
 {
-	const char *name = strVal(list_nth(planned, HTABLE_INDEX_NAME));
-	const List *identity = list_nth(planned, HTABLE_INDEX_IDENTITY);
-	List	   *layout = list_nth(planned, HTABLE_INDEX_LAYOUT);
+	const char *name = planned->name;
+	List	   *layout = planned->layout;
 	const HtableIndexDefinition *own;
 	const char *obstacle;
 	HtableIndex *index;
@@ -341,13 +340,12 @@ htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
 		if (own == NULL || own->is_invalid)
 			return NULL;
 		index = htable_make_own_index(table, own, &obstacle);
-		if (index == NULL || (int) index->fingerprint != lthird_int(identity))
+		if (index == NULL || (uint32) index->fingerprint != (uint32) planned->fingerprint)
 			return NULL;
 		return index;
 	}
-	if (!OidIsValid((Oid) linitial_int(identity)))
-		return htable_make_phoenix_index(table, name, (uint64) (uint32) lsecond_int(identity) << 32 |
-										 (uint32) lthird_int(identity), layout);
+	if (!OidIsValid(planned->relid))
+		return htable_make_phoenix_index(table, name, planned->fingerprint, layout);
 	/*
 	 * A cached plan holds no lock on the index's foreign table, which may have changed unnoticed, so look it up again.
 	 */

@@ -241,7 +241,7 @@ extern List *htable_indexes_find(const HtableMapping *table, Oid userid, List **
  * Rebuilds a secondary index from its description in a plan.  Returns NULL if the index's foreign table has changed
  * since planning.
  */
-extern HtableIndex *htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned);
+extern HtableIndex *htable_index_rebuild_from_plan(const HtableMapping *table, const HtablePlannedIndexSearch *planned);
 
 /* Returns why the index cannot be read now, or NULL. */
 extern const char *htable_why_index_is_unreadable(HtableConnection *connection, const HtableMapping *table,

@@ -83,7 +83,7 @@ index_stage_begin(HtableSource *source)
 {
 	HtableScanDesc *desc = source->desc;
 
-	desc->index = htable_index_rebuild_from_plan(desc->mapping, desc->plan.index->search.packed);
+	desc->index = htable_index_rebuild_from_plan(desc->mapping, &desc->plan.index->search);
 }
 
 /* ---- ranges of entries ---- */
@@ -382,7 +382,7 @@ read_arms(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
 			index = &row_key;
 		else
 		{
-			index = htable_index_rebuild_from_plan(table, arms[first].packed);
+			index = htable_index_rebuild_from_plan(table, &arms[first]);
 			obstacle = why_index_is_unusable(stage, index);
 			if (obstacle != NULL)
 				return stop_using_index(search->index, obstacle, false);
@@ -450,7 +450,7 @@ find_smaller_index(IndexStage *stage, const HtableRequest *request, IndexSearch 
 	{
 		const HtablePlannedIndexSearch *alternative = &planned->alternatives[i];
 		IndexSearch other = {
-			alternative, htable_index_rebuild_from_plan(desc->mapping, alternative->packed), NULL, search->limit
+			alternative, htable_index_rebuild_from_plan(desc->mapping, alternative), NULL, search->limit
 		};
 
 		if (search_index(stage, request, &other) == NULL)

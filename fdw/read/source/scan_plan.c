@@ -174,7 +174,6 @@ unpack_index_search(HtablePlannedIndexSearch *search, const List *items)
 	search->is_fixed = bool_item(items, HTABLE_INDEX_IS_FIXED);
 	search->arms = unpack_index_searches(arms);
 	search->narms = list_length(arms);
-	search->packed = items;
 }
 
 static const HtablePlannedIndex *

@@ -93,7 +93,6 @@ typedef struct HtablePlannedIndexSearch
 	/* The searches that replace this one for an OR; see HtableIndexUse.arms. */
 	const struct HtablePlannedIndexSearch *arms;
 	int			narms;
-	const List *packed;
 } HtablePlannedIndexSearch;
 
 /* The secondary index that supplies a scan's row keys, and the other ways to its rows (index_stage.c). */
