@@ -240,12 +240,13 @@ htable_migrate_notice_altered_table(const HtableMigration *migration, const Alte
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
-		bool		has_new_type;
+		bool		is_retyped;
 
 		if (att->attisdropped)
 			continue;
-		has_new_type = att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i];
-		if (has_new_type || (sets_schema && htable_migrate_get_option(relid, i + 1, "schema") != NULL))
+		is_retyped = att->atttypid != migration->before[i].typid ||
+			att->attcollation != migration->collations[i];
+		if (is_retyped || (sets_schema && htable_migrate_get_option(relid, i + 1, "schema") != NULL))
 			attnos = bms_add_member(attnos, i + 1);
 	}
 	if (htable_migrate_notices_enabled() && (whole_key || !bms_is_empty(attnos)))

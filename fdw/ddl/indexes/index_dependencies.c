@@ -287,7 +287,7 @@ may_call(const Caller *caller, const NamedObject *object)
 		(object->schema == NULL || has_word(caller->source, object->schema) || has_word(caller->source, "search_path"));
 }
 
-/* Appends the objects that may call those of the list, directly or not. */
+/* Appends the objects that may call those of the list, directly or not.  The loop visits the appended ones too. */
 static List *
 with_callers(HtableIndexWatch *watch, List *objects)
 {

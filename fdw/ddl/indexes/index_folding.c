@@ -152,7 +152,7 @@ may_contain_text(Node *node, void *unused)
 	return get_typlen(type) < 0;
 }
 
-/* Is the node the operator = or <>, also with ANY or ALL? */
+/* Is the node an operator that is estimated like = or <>, also with ANY or ALL? */
 static bool
 is_equality_test(const Node *node)
 {

@@ -49,7 +49,7 @@ static void
 warn_if_key_cannot_widen(const HtableTableMove *move, const HtableColumn *column)
 {
 	List	   *in_parent = NIL;
-	bool		could_widen_before;
+	bool		loses_widening;
 
 	if (get_rel_relispartition(move->relid) && htable_table_options(move->relid)->added_parent == NULL)
 		in_parent = htable_move_run_sql(move, "SELECT attnum = ANY (partattrs) FROM pg_inherits "
@@ -60,10 +60,10 @@ warn_if_key_cannot_widen(const HtableTableMove *move, const HtableColumn *column
 										"AND indisunique AND attnum = ANY (indkey)))",
 										quote_literal_cstr(get_attname(move->relid, column->attnum, false)));
 	if (in_parent != NIL)
-		could_widen_before = strcmp(linitial(in_parent), "f") == 0;
+		loses_widening = strcmp(linitial(in_parent), "f") == 0;
 	else
-		could_widen_before = !column->codec->is_wide;
-	if (could_widen_before && htable_move_key_may_run_out(move, column->attnum))
+		loses_widening = !column->codec->is_wide;
+	if (loses_widening && htable_move_key_may_run_out(move, column->attnum))
 		ereport(WARNING,
 				(errmsg("key column \"%s\" of table \"%s\" can no longer become a bigint", column->name, move->relname),
 				 errdetail("If it runs out of values, the table must be moved back, which locks it."),

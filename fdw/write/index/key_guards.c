@@ -166,10 +166,11 @@ tables_with_keys(HtableConnection *connection, const char *table_name, Oid excep
 void
 htable_fkeys_before_write(HtableConnection *connection, Relation rel, const char *table_name, HtableWriteMode mode)
 {
-	foreach_oid(key_oid,
-				tables_with_keys(connection, table_name, RelationGetRelid(rel), false,
-				mode != HTABLE_WRITE_TRANSACTION))
-		refuse_bypass(key_oid, rel,
+	List	   *others = tables_with_keys(connection, table_name, RelationGetRelid(rel), false,
+										  mode != HTABLE_WRITE_TRANSACTION);
+
+	foreach_oid(keyed_relid, others)
+		refuse_bypass(keyed_relid, rel,
 					  psprintf("Foreign table \"%s\" writes the same HBase table.", RelationGetRelationName(rel)));
 	if (mode != HTABLE_WRITE_TRANSACTION && rel->rd_rel->relhastriggers && has_keys(RelationGetRelid(rel), false))
 		refuse_bypass(RelationGetRelid(rel), rel, "Only write mode \"transaction\" can undo a violation.");
@@ -180,19 +181,19 @@ htable_fkeys_before_truncate(HtableConnection *connection, Relation rel)
 {
 	const char *table_name = htable_hbase_table_of(RelationGetRelid(rel));
 
-	foreach_oid(key_oid, tables_with_keys(connection, table_name, InvalidOid, true, true))
-		refuse_bypass(key_oid, rel, "TRUNCATE would leave the referring rows, unlike DELETE.");
+	foreach_oid(keyed_relid, tables_with_keys(connection, table_name, InvalidOid, true, true))
+		refuse_bypass(keyed_relid, rel, "TRUNCATE would leave the referring rows, unlike DELETE.");
 }
 
 void
 htable_fkeys_before_family_loss(HtableConnection *connection, const char *table_name, rc_bytes family)
 {
-	foreach_oid(key_oid, tables_with_keys(connection, table_name, InvalidOid, false, true))
+	foreach_oid(keyed_relid, tables_with_keys(connection, table_name, InvalidOid, false, true))
 	{
-		table_close(table_open(key_oid, AccessShareLock), NoLock);
-		if (htable_mapping_reads_family(htable_mapping_make(key_oid), family))
-			refuse_bypass(key_oid, NULL, "A TTL or the loss of a column family removes rows without checks.");
-		if (read_triggers(key_oid, HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
+		table_close(table_open(keyed_relid, AccessShareLock), NoLock);
+		if (htable_mapping_reads_family(htable_mapping_make(keyed_relid), family))
+			refuse_bypass(keyed_relid, NULL, "A TTL or the loss of a column family removes rows without checks.");
+		if (read_triggers(keyed_relid, HTABLE_KEY_TRIGGER_PREFIX, SnapshotAny) != NIL)
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot drop a family or set a TTL in HBase table \"%s\" after a change of its "
@@ -206,9 +207,9 @@ htable_fkeys_before_family_loss(HtableConnection *connection, const char *table_
 void
 htable_fkeys_before_drop(HtableConnection *connection, const char *table_name)
 {
-	foreach_oid(key_oid, tables_with_keys(connection, table_name, InvalidOid, true, true))
+	foreach_oid(keyed_relid, tables_with_keys(connection, table_name, InvalidOid, true, true))
 		ereport(WARNING,
 				(errmsg("rows that refer to foreign table \"%s\" lose their referenced rows",
-						get_rel_name(key_oid)),
+						get_rel_name(keyed_relid)),
 				 errhint("Drop the foreign keys, which the view htable_foreign_keys lists.")));
 }

@@ -68,8 +68,8 @@ begin_images(Oid relid, const List *declarations)
 		return;
 	if (declarations == NIL)
 		declarations = htable_foreign_tables_of_wrapper(mapping->serverid);
-	foreach_oid(image_oid, tables_leaving_images(relid, mapping->table_name, declarations))
-		LockRelationOid(image_oid, ShareLock);
+	foreach_oid(writer_relid, tables_leaving_images(relid, mapping->table_name, declarations))
+		LockRelationOid(writer_relid, ShareLock);
 	store_mark(relid, MARK_OF_BEGINNING);
 }
 
