@@ -15,6 +15,7 @@
 #include "executor/execPartition.h"
 #include "executor/executor.h"
 #include "executor/nodeModifyTable.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/memutils.h"
 #include "utils/regproc.h"
 
@@ -101,27 +102,47 @@ columns_copied_from_excluded(const HtableModify *modify, const ModifyTable *plan
 	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
 }
 
-/*
- * Do the proposed rows show which values the batch will add to a unique index?  DO UPDATE must keep its columns, or
- * copy them all.  Their encoding must take any value, since that of a skipped row is not encoded otherwise.
- */
+/* The allow-list of codecs that store any value of their type. */
+static bool
+takes_any_value(const HtableCodec *codec)
+{
+	if (codec->declares_null || codec->format != NULL)
+		return false;
+	if (codec->encoding == HTABLE_ENCODING_TEXT)
+		return (codec->typid == TEXTOID || codec->typid == VARCHAROID) && !codec->may_lack_characters;
+	if (codec->encoding == HTABLE_ENCODING_BINARY)
+		return codec->typid == INT8OID && codec->width == sizeof(int64) && !codec->is_unsigned;
+	return codec->encoding == HTABLE_ENCODING_POSTGRES;
+}
+
+/* Reserving a value encodes it, which must not fail for a row that is then skipped.  Keys are encoded anyway. */
+static bool
+may_encode_proposed_values(const HtableIndex *index)
+{
+	foreach_ptr(HtableColumn, column, index->columns)
+	{
+		if (column->kind != HTABLE_COLUMN_KEY && !takes_any_value(column->codec))
+			return false;
+	}
+	return true;
+}
+
+/* Do the proposed rows show which values the batch adds to an index?  DO UPDATE must keep its inputs, or copy all. */
 static bool
 values_are_foreseeable(const HtableModify *modify, const ModifyTable *plan, const HtableIndex *index)
 {
-	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
-	Bitmapset  *columns = NULL;
+	Relation	rel = modify->relinfo->ri_RelationDesc;
+	const Bitmapset *assigned = htable_conflict_set_columns(modify, plan);
+	Bitmapset  *inputs = NULL;
 
 	foreach_ptr(HtableColumn, column, index->columns)
 	{
-		bool		is_plain_text = column->codec->encoding == HTABLE_ENCODING_TEXT &&
-			TupleDescAttr(desc, column->attnum - 1)->atttypid == TEXTOID;
-
-		if (!is_plain_text && column->codec->encoding != HTABLE_ENCODING_POSTGRES)
-			return false;
-		columns = bms_add_member(columns, column->attnum);
+		if (TupleDescAttr(RelationGetDescr(rel), column->attnum - 1)->attgenerated != '\0')
+			inputs = htable_add_columns_read_by_expr(modify, build_column_default(rel, column->attnum), inputs);
+		else if (column->kind != HTABLE_COLUMN_KEY || bms_is_member(column->attnum, assigned))
+			inputs = bms_add_member(inputs, column->attnum);
 	}
-	return !bms_overlap(columns, htable_conflict_set_columns(modify, plan)) ||
-		bms_is_subset(columns, columns_copied_from_excluded(modify, plan));
+	return !bms_overlap(inputs, assigned) || bms_is_subset(inputs, columns_copied_from_excluded(modify, plan));
 }
 
 /* A row that waited for an unforeseen value would hold the later rows of its batch, and could deadlock. */
@@ -141,7 +162,11 @@ obstacle_in_unique_indexes(const HtableModify *modify, const ModifyTable *plan)
 			index = modify->indexes->indexes[i].index;
 		else
 			index = htable_make_own_index(modify->mapping, definition, &ignored);
-		if (index != NULL && !values_are_foreseeable(modify, plan, index))
+		if (index == NULL)
+			continue;
+		if (!may_encode_proposed_values(index))
+			return psprintf("Unique index \"%s\" has a column whose encoding refuses some values.", definition->name);
+		if (!values_are_foreseeable(modify, plan, index))
 			return psprintf("The new values of unique index \"%s\" are not known in advance.", definition->name);
 	}
 	return NULL;

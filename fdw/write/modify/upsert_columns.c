@@ -32,9 +32,8 @@ typedef struct ExprInputColumns
 	AttrNumber	generated;		/* stored generated column, left unchanged if its inputs are; or 0 */
 } ExprInputColumns;
 
-/* Adds to `attnos` the cell and map columns that an expression reads, directly or through generated columns. */
-static Bitmapset *
-add_columns_read_by_expr(const HtableModify *modify, Node *expr, Bitmapset *attnos)
+Bitmapset *
+htable_add_columns_read_by_expr(const HtableModify *modify, Node *expr, Bitmapset *attnos)
 {
 	Relation	rel = modify->relinfo->ri_RelationDesc;
 	Bitmapset  *read = NULL;
@@ -52,7 +51,7 @@ add_columns_read_by_expr(const HtableModify *modify, Node *expr, Bitmapset *attn
 		if (!bms_is_member(i + 1, read) && !bms_is_member(InvalidAttrNumber, read))
 			continue;
 		if (TupleDescAttr(RelationGetDescr(rel), i)->attgenerated != '\0')
-			attnos = add_columns_read_by_expr(modify, build_column_default(rel, i + 1), attnos);
+			attnos = htable_add_columns_read_by_expr(modify, build_column_default(rel, i + 1), attnos);
 		else if (column != NULL && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP))
 			attnos = bms_add_member(attnos, i + 1);
 	}
@@ -116,7 +115,7 @@ refuse_returning_unwritten(const HtableModify *modify, Bitmapset *named, List *r
 static void
 add_expr_input_column_group(HtableModify *modify, Node *expr, Bitmapset *named, ExprInputColumns group)
 {
-	Bitmapset  *inputs = add_columns_read_by_expr(modify, expr, NULL);
+	Bitmapset  *inputs = htable_add_columns_read_by_expr(modify, expr, NULL);
 
 	group.unwritten_attnos = bms_difference(inputs, named);
 	group.needs_all |= bms_overlap(inputs, named);

@@ -163,6 +163,25 @@ for my $try (
 	like((rehearse($db, 'far', $setup, "EXPLAIN VERBOSE $sql"))[1], qr/No Upsert Batch: \Q$obstacle/,
 		'... and EXPLAIN names that');
 }
+
+$db->do(q{CREATE TABLE far.member (id int PRIMARY KEY, card bigint UNIQUE, mail text,
+	folded text GENERATED ALWAYS AS (lower(mail)) STORED UNIQUE)});
+$db->do("SELECT htable_move('far.member', 'hbase', '" . $t->table('member') . "')");
+my $members = q{INSERT INTO far.member AS t (id, card, mail) VALUES (1, 1, 'A'), (2, 2, 'B')}
+	. ' ON CONFLICT (id) DO UPDATE';
+unlike(explain_text($db, "$members SET card = excluded.card, mail = excluded.mail RETURNING id", 'VERBOSE'),
+	qr/No Upsert Batch/, 'unique numbers and generated columns allow batches if they follow the proposed row');
+like(explain_text($db, "$members SET mail = t.mail || excluded.mail RETURNING id", 'VERBOSE'),
+	qr/No Upsert Batch: The new values of unique index "member_folded_key"/, '... but not if SET computes an input');
+
+$t->htool("create\t" . $t->table('noted') . "\td");
+$db->do(q{CREATE FOREIGN TABLE far.noted (id text OPTIONS (column ':key') NOT NULL, mail text OPTIONS ("null" 'NA'))}
+	. " SERVER hbase OPTIONS (table_name '" . $t->table('noted') . q{', family 'd', row_marker 'd:_', exclusive 'on');
+	CREATE UNIQUE INDEX ON far.noted (mail); INSERT INTO far.noted VALUES ('a', 'x')});
+is(outcome($db, q{INSERT INTO far.noted AS t VALUES ('a', 'NA'), ('b', 'y') ON CONFLICT (id)}
+	. ' DO UPDATE SET mail = t.mail RETURNING id, mail'), 'a,x; b,y',
+	'a value that is not written need not be storable');
+
 unlike(explain_text($db, "$five $add RETURNING *", 'VERBOSE'), qr/No Upsert Batch/, 'a batch has no obstacle');
 like((rehearse($db, 'far', "EXPLAIN ANALYZE $five $add RETURNING *"))[0], qr/Function Scan.* rows=5(\.00)? /,
 	'... and its source counts its rows as usual');
