@@ -472,7 +472,9 @@ close_input_and_advance_key_range(SeekStage *seek, bool ends_group)
 				seek->pieces[i].keys = keys_after_range(seek, seek->pieces[i].keys, seek->group.keys->ranges);
 		}
 	}
-	seek->batch = Max(rows_of_next_read(seek, ends_group), seek->needed + seek->with_ties);
+	/* Max evaluates an argument twice, and this call updates the average of rejected rows. */
+	seek->batch = rows_of_next_read(seek, ends_group);
+	seek->batch = Max(seek->batch, seek->needed + seek->with_ties);
 	MemoryContextSwitchTo(caller);
 }
 
