@@ -3,8 +3,9 @@
  *		The plan of a scan of an HBase table, as a struct.
  *
  * PostgreSQL copies and serializes plans, so the planner (read/plan) packs its decisions into ForeignScan.fdw_private
- * as lists of nodes, none of which depends on the role.  A scan unpacks them once, when it begins.  Only scan_plan.c
- * reads their positions.  Conditions remain the trees that core/pushdown interprets.
+ * as lists of nodes, none of which depends on the role.  A scan unpacks them once, when it begins, and then reads only
+ * the struct.  Conditions remain the trees that core/pushdown interprets, and the target remains the list that a
+ * ModifyTable also has.
  */
 #ifndef HTABLE_SCAN_PLAN_H
 #define HTABLE_SCAN_PLAN_H
@@ -189,7 +190,7 @@ typedef struct HtableScanPlan
 	/* For rows that are changed or locked.  Otherwise the lists are NIL, and the operation is CMD_UNKNOWN. */
 	List	   *target;			/* The cells to save of each row, for htable_target_make. */
 	CmdType		target_operation;	/* CMD_SELECT if the rows are only locked. */
-	List	   *compared_attnos;	/* IntList: the columns that the condition of the write compares. */
+	List	   *compared_attnos;	/* IntList: the columns that a write compares, or that a lock reads. */
 	List	   *unread_attnos;	/* The columns that may have bad values, from htable_unread_columns. */
 
 	/* Explanations for EXPLAIN and for messages. */
