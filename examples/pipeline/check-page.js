@@ -67,6 +67,17 @@ async function enter(values) {
 
 // ---- the network ----
 
+// Adds members as another user would, without the page.
+async function addElsewhere(ids) {
+  const query = 'mutation ($member: MemberInput!) { createMember(input: { member: $member }) { member { id } } }';
+  for (const id of ids) {
+    const variables = { member: { id, name: 'Guest' } };
+    const response = await page.request.post(`${url}graphql`, { data: { query, variables } });
+    const { errors: refusals } = await response.json();
+    if (refusals) throw new Error(refusals[0].message);
+  }
+}
+
 // Gives the requests that contain the text to the handler.  Returns a function that ends this.
 async function intercept(text, handler) {
   const choose = (route) => (route.request().postData().includes(text) ? handler(route) : route.fallback());
@@ -314,7 +325,7 @@ async function reloading() {
 
 async function longText() {
   const long = 'Llanfairpwllgwyngyll'.repeat(5);
-  await visit('?from=web-0008');
+  await visit('?from=web-0008&to=web-0008');
   await enter({ Card: 'web-0008', Name: `<b>${long}`, City: long, 'E-mail': `${long}@example.org` });
   await press('Add');
   check('a new member is listed, with markup as text', await shown('#rows td'), ['web-0008', `<b>${long}`, long, '']);
@@ -326,11 +337,43 @@ async function longText() {
   check('a narrow screen needs no scrolling sideways', await fits(), true);
 }
 
+async function growingList() {
+  await addElsewhere(run('web', 1002, 1026));
+  await visit('?from=web-1&to=web-1');
+  await press('Next');
+  await addElsewhere(['web-1001']);
+  await press('Previous');
+  check('after an addition, the previous page ends where the later one began', await cards(), run('web', 1002, 1013));
+  await press('Previous');
+  check('... and the new member is before it', await cards(), ['web-1001']);
+  check('... on the first page', await button('Previous').isDisabled(), true);
+
+  await enter({ Card: 'web-1000', Name: 'Gita' });
+  await press('Add');
+  check('the first page still begins with the first member after a save', await cards(), run('web', 1000, 1011));
+  await press('Next');
+  check('... and the next page goes on behind it', await cards(), run('web', 1012, 1023));
+}
+
+const PARTS = [
+  ordinaryUse,
+  searching,
+  badEntries,
+  doubleClick,
+  lostResponses,
+  proxyAnswers,
+  lateMembers,
+  lateLists,
+  closing,
+  reloading,
+  longText,
+  growingList,
+];
+
 // Each part has a page of its own, so one that breaks off leaves the others to be checked.
 async function main(browser) {
   const thrown = [];
-  for (const part of [ordinaryUse, searching, badEntries, doubleClick, lostResponses, proxyAnswers, lateMembers,
-    lateLists, closing, reloading, longText]) {
+  for (const part of PARTS) {
     page = await browser.newPage({ viewport: { width: 1000, height: 680 }, locale: 'en-GB', timezoneId: 'UTC' });
     page.setDefaultTimeout(20000);
     page.on('pageerror', (error) => thrown.push(String(error)));

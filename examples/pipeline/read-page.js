@@ -11,13 +11,15 @@ const [url, executablePath] = process.argv.slice(2);
 async function main(page) {
   const next = page.getByRole('button', { name: 'Next', exact: true });
   await page.goto(url);
-  for (let number = 1; ; number += 1) {
-    await page.locator('#status', { hasText: new RegExp(`^Page ${number}$`) }).waitFor();
+  await page.locator('#rows tr').first().waitFor();
+  for (;;) {
     const rows = await page.locator('#rows tr').evaluateAll((all) =>
       all.map((row) => Array.from(row.cells, (cell) => cell.textContent).join('\t')));
     console.log(rows.join('\n'));
     if (await next.isDisabled()) return;
+    const title = await page.locator('#status').textContent();
     await next.click();
+    await page.locator('#status', { hasNotText: title }).waitFor();
   }
 }
 

@@ -44,20 +44,42 @@ async function ask(query, variables, signal) {
   throw new Failure(inWords(response?.status, error, variables.member), error.errcode);
 }
 
-const LIST = `query ($after: Cursor, $filter: MemberFilter) {
-  allMembers(first: 12, after: $after, filter: $filter, orderBy: PRIMARY_KEY_ASC) {
+const PAGE_SIZE = 12;
+
+const LIST = `query ($first: Int, $after: Cursor, $last: Int, $before: Cursor, $filter: MemberFilter) {
+  allMembers(first: $first, after: $after, last: $last, before: $before, filter: $filter, orderBy: PRIMARY_KEY_ASC) {
     nodes { id name city born }
-    pageInfo { hasNextPage endCursor }
+    pageInfo { hasPreviousPage hasNextPage startCursor endCursor }
   }
 }`;
 
+// A position names a page by the row next to it, so members that are added meanwhile never fall between two pages.
+export const FIRST_PAGE = { backward: false, cursor: null };
+
 // `from` and `to` are beginnings of cards, and may be empty.  The range ends with the last card that begins with `to`.
-export async function readPage({ from, to }, after, signal) {
+function rangeFilter({ from, to }) {
+  if (!from && !to) return undefined;
   const id = {};
   if (from) id.greaterThanOrEqualTo = from;
   if (to) id.lessThanOrEqualTo = to + 'zzz-9999'.slice(to.length);
-  const filter = from || to ? { id } : undefined;
-  return (await ask(LIST, { after, filter }, signal)).allMembers;
+  return { id };
+}
+
+// Returns the members of a page, and the positions of the previous and the next page, or null where there is none.
+export async function readPage(range, { backward, cursor }, signal) {
+  const slice = backward ? { last: PAGE_SIZE, before: cursor } : { first: PAGE_SIZE, after: cursor };
+  const { allMembers } = await ask(LIST, { ...slice, filter: rangeFilter(range) }, signal);
+  const { hasPreviousPage, hasNextPage, startCursor, endCursor } = allMembers.pageInfo;
+
+  // The gateway looks only in the direction of the read.  In the other one lies the page that gave the cursor.
+  const cameFromPage = cursor !== null;
+  const hasPrevious = backward ? hasPreviousPage : cameFromPage;
+  const hasNext = backward ? cameFromPage : hasNextPage;
+  return {
+    members: allMembers.nodes,
+    previous: hasPrevious ? { backward: true, cursor: startCursor } : null,
+    next: hasNext ? { backward: false, cursor: endCursor } : null,
+  };
 }
 
 const MEMBER = `query ($id: String!) {

@@ -1,5 +1,5 @@
 // app.js - lists members, pages, searches by card number, shows a history, adds a member.
-import { CARD_FORMAT, Failure, addMember, readMember, readPage } from './api.js';
+import { CARD_FORMAT, FIRST_PAGE, Failure, addMember, readMember, readPage } from './api.js';
 
 const $ = (id) => document.getElementById(id);
 
@@ -51,14 +51,10 @@ async function load(part, read) {
 
 // ---- what is shown ----
 
-// A page begins behind the last row of the one before: `starts` has where each began, so the
-// way back needs no question, and no page costs more than its rows.
-const FIRST_PAGE = [null];
 const address = new URLSearchParams(location.search);
 let range = { from: address.get('from') ?? '', to: address.get('to') ?? '' };
-let starts = history.state?.starts ?? FIRST_PAGE;
+let position = history.state?.position ?? FIRST_PAGE;
 let picked = address.get('member');
-let end;
 
 // The address has the range and the member, for a reload or a link.  A reload also keeps the page.
 function remember() {
@@ -66,13 +62,14 @@ function remember() {
   for (const [name, value] of Object.entries({ ...range, member: picked })) {
     if (value) url.searchParams.set(name, value);
   }
-  history.replaceState({ starts }, '', url);
+  history.replaceState({ position }, '', url);
 }
 
 // ---- the list ----
 
 const CARD_BEGINNING = /^([a-z]{0,3}|[a-z]{3}-[0-9]{0,4})$/;
 let listing;
+let neighbors;      // the positions of the previous and the next page
 
 function row(member) {
   const tr = document.createElement('tr');
@@ -87,41 +84,48 @@ function row(member) {
   return tr;
 }
 
-async function list(wanted, begins) {
-  const page = await load('list', (signal) => readPage(wanted, begins.at(-1), signal));
-  range = wanted;
-  starts = begins;
-  end = page.pageInfo.endCursor;
+// Pages have no numbers, since each new member would change those of all later pages.
+function pageTitle(members) {
+  if (members.length === 0) return 'No members there';
+  if (members.length === 1) return members[0].id;
+  return `${members[0].id} to ${members.at(-1).id}`;
+}
+
+async function list(wantedRange, wantedPosition) {
+  const page = await load('list', (signal) => readPage(wantedRange, wantedPosition, signal));
+  range = wantedRange;
+  position = page.previous ? wantedPosition : FIRST_PAGE;
+  neighbors = { previous: page.previous, next: page.next };
   remember();
 
-  $('rows').replaceChildren(...page.nodes.map(row));
-  $('status').textContent = page.nodes.length === 0 ? 'No members there' : `Page ${starts.length}`;
+  $('rows').replaceChildren(...page.members.map(row));
+  $('status').textContent = pageTitle(page.members);
   const focused = document.activeElement;
-  $('previous').disabled = starts.length === 1;
-  $('next').disabled = !page.pageInfo.hasNextPage;
+  $('previous').disabled = !page.previous;
+  $('next').disabled = !page.next;
   // Who came to the end with the keyboard goes on with the way back.
   if (focused.disabled) $(focused.id === 'next' ? 'previous' : 'next').focus();
 }
 
-function go(wanted, begins) {
-  listing = list(wanted, begins);
+function go(wantedRange, wantedPosition) {
+  listing = list(wantedRange, wantedPosition);
   return listing;
 }
 
-async function search(begins) {
+async function search(wantedPosition) {
   const [from, to] = ['from', 'to'].map((name) => $('search').elements[name].value.trim().toLowerCase());
   if (!CARD_BEGINNING.test(from) || !CARD_BEGINNING.test(to)) {
     throw new Failure(`${CARD_FORMAT} Its beginning is enough.`);
   }
   if (from.slice(0, to.length) > to) throw new Failure(`The range is backward: ${from} comes after ${to}.`);
-  await go({ from, to }, begins);
+  await go({ from, to }, wantedPosition);
 }
 
 // Turns the page of the list that was asked for last, also if that has not arrived yet.
 async function turn({ target: button }) {
   if (isBusy('list')) await listing;
   if (button.disabled) return;
-  await go(range, button.id === 'next' ? [...starts, end] : starts.slice(0, -1));
+  await go(range, neighbors[button.id]);
 }
 
 $('search').addEventListener('submit', (event) => {
@@ -223,7 +227,7 @@ async function add() {
   try {
     const updates = [];
     if (!otherClick.aborted) updates.push(show(member.id));
-    if (!isBusy('list')) updates.push(go(range, starts));
+    if (!isBusy('list')) updates.push(go(range, position));
     await Promise.all(updates);
   } catch (error) {
     throw error instanceof Failure ? new Failure('The page could not be updated. Please reload it.') : error;
@@ -245,5 +249,5 @@ $('add').addEventListener('submit', (event) => {
 
 $('search').elements.from.value = range.from;
 $('search').elements.to.value = range.to;
-attempt(() => search(starts));
+attempt(() => search(position));
 if (picked) attempt(() => show(picked));
