@@ -300,7 +300,8 @@ async function closing() {
   await press('Add a member');
   check('Cancel forgets the entries', await entries(), []);
   await page.keyboard.press('Escape');
-  check('Escape closes the form, and returns to its button', [await shown('#side h2'), await focus()], [[], 'new']);
+  check('Escape closes an empty form, and returns to its button',
+    [await shown('#side h2'), await focus()], [[], 'new']);
 }
 
 async function reloading() {
@@ -355,6 +356,23 @@ async function growingList() {
   check('... and the next page goes on behind it', await cards(), run('web', 1012, 1023));
 }
 
+async function escaping() {
+  const form = async () => [await shown('#side h2'), await entries()];
+  const filled = [['Add a member'], ['web-7', 'Hana']];
+  await visit();
+  await enter({ Card: 'web-7', Name: 'Hana' });
+  await page.keyboard.press('Enter');
+  await page.keyboard.press('Escape');
+  check("Escape after the browser's refusal keeps the form and its entries", await form(), filled);
+
+  await enter({ Card: 'web-7', Name: 'Hana' });
+  await field('Cards from').press('Escape');
+  check('Escape in the search box keeps them, too', await form(), filled);
+  await press('bdo-0002');
+  await field('Cards from').press('Escape');
+  check('... and leaves a member open', await shown('#member-name'), ['Kartika Wibowo']);
+}
+
 const PARTS = [
   ordinaryUse,
   searching,
@@ -368,6 +386,7 @@ const PARTS = [
   reloading,
   longText,
   growingList,
+  escaping,
 ];
 
 // Each part has a page of its own, so one that breaks off leaves the others to be checked.

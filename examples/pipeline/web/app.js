@@ -156,9 +156,17 @@ function closeSide() {
 
 $('close').addEventListener('click', closeSide);
 $('cancel').addEventListener('click', closeSide);
-document.addEventListener('keydown', (event) => {
+
+// Escape also dismisses the browser's messages and suggestions, so it must never discard what was typed.
+function escapeClosesSide(event) {
+  const isForField = event.isComposing || $('search').contains(event.target);
   const isOpen = $('hint').hidden || isBusy('side');
-  if (event.key === 'Escape' && !event.isComposing && isOpen) closeSide();
+  const showsEntries = !$('add').hidden && Array.from($('add').querySelectorAll('input')).some((input) => input.value);
+  return isOpen && !isForField && !showsEntries;
+}
+
+document.addEventListener('keydown', (event) => {
+  if (event.key === 'Escape' && escapeClosesSide(event)) closeSide();
 });
 
 // ---- one member ----
