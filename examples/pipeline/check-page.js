@@ -10,6 +10,7 @@
 const { chromium } = require('playwright-core');
 
 const [url, executablePath, picture] = process.argv.slice(2);
+const PHONE = { width: 390, height: 600 };
 let failed = 0;
 let page;
 
@@ -35,6 +36,15 @@ const refusedFields = () => page.locator('#add input:invalid').evaluateAll((all)
 const fits = () => page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth);
 const idle = () => page.locator('#loading').waitFor({ state: 'hidden' });
 
+// Tells whether the top and the bottom of an element are in the window, with nothing over them.
+function isInView(locator) {
+  return locator.evaluate((element) => {
+    const box = element.getBoundingClientRect();
+    const middle = box.left + box.width / 2;
+    return [box.top + 1, box.bottom - 1].every((y) => element.contains(document.elementFromPoint(middle, y)));
+  });
+}
+
 // Returns the cards of a city from one number to another.
 const run = (city, first, last) =>
   Array.from({ length: last - first + 1 }, (_, i) => `${city}-${String(first + i).padStart(4, '0')}`);
@@ -42,6 +52,16 @@ const run = (city, first, last) =>
 async function press(name) {
   await button(name).click();
   await idle();
+}
+
+// A person's double click: the pointer stays where it is, and the page has time to react to the first click.
+async function pressTwice(name) {
+  await button(name).hover();
+  for (const clickCount of [1, 2]) {
+    await page.mouse.down({ clickCount });
+    await page.mouse.up({ clickCount });
+    await idle();
+  }
 }
 
 async function visit(query = '') {
@@ -373,6 +393,45 @@ async function escaping() {
   check('... and leaves a member open', await shown('#member-name'), ['Kartika Wibowo']);
 }
 
+async function steadyList() {
+  const place = () => button('bdo-0005').boundingBox();
+  await visit();
+  const before = await place();
+  await enter({ Card: 'web-0009', Name: 'Indah' });
+  await press('Add');
+  check('a notice does not move the list', await place(), before);
+  await pressTwice('bdo-0005');
+  check('a double click while it shows opens that member', await shown('.picked button'), ['bdo-0005']);
+  await search('?', '');
+  check('an error does not move the list', await place(), before);
+}
+
+// Presses a key several times, and returns what had the focus while it was out of view.
+async function hiddenStops(key, times) {
+  const hidden = [];
+  for (let stop = 0; stop < times; stop += 1) {
+    await page.keyboard.press(key);
+    if (!await isInView(page.locator(':focus'))) hidden.push(await focus());
+  }
+  return hidden;
+}
+
+async function messagesOnPhone() {
+  await page.setViewportSize(PHONE);
+  await visit();
+  await enter({ Card: 'bdo-0001', Name: 'Joko' });
+  await button('Add').evaluate((add) => add.scrollIntoView({ block: 'end' }));
+  await press('Add');
+  check('on a phone, an error and the focus are both in view',
+    [await isInView(page.locator('#error')), await isInView(button('Add'))], [true, true]);
+
+  await field('Card').fill('web-0010');
+  await press('Add');
+  check('a notice does not cover the focus on its way up the list', await hiddenStops('Shift+Tab', 14), []);
+  check('... or down', await hiddenStops('Tab', 13), []);
+  check('... and is in view itself', await isInView(page.locator('#notice')), true);
+}
+
 const PARTS = [
   ordinaryUse,
   searching,
@@ -387,6 +446,8 @@ const PARTS = [
   longText,
   growingList,
   escaping,
+  steadyList,
+  messagesOnPhone,
 ];
 
 // Each part has a page of its own, so one that breaks off leaves the others to be checked.

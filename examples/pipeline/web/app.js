@@ -1,19 +1,10 @@
 // app.js - lists members, pages, searches by card number, shows a history, adds a member.
 import { CARD_FORMAT, FIRST_PAGE, Failure, addMember, readMember, readPage } from './api.js';
+import { clearMessages, tell } from './messages.js';
 
 const $ = (id) => document.getElementById(id);
 
 // ---- messages and waiting ----
-
-function tell(id, text) {
-  $(id).textContent = text;
-  $(id).hidden = false;
-}
-
-function clearMessages() {
-  $('error').hidden = true;
-  $('notice').hidden = true;
-}
 
 // Runs what a click wants; a failure is told in words, and leaves the page as it was.
 async function attempt(action) {
