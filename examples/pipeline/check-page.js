@@ -69,6 +69,16 @@ async function visit(query = '') {
   await idle();
 }
 
+async function goBack() {
+  await page.goBack();
+  await idle();
+}
+
+async function goForward() {
+  await page.goForward();
+  await idle();
+}
+
 async function startSearch(from, to) {
   await field('Cards from').fill(from);
   await field('to').fill(to);
@@ -432,6 +442,41 @@ async function messagesOnPhone() {
   check('... and is in view itself', await isInView(page.locator('#notice')), true);
 }
 
+async function backAndForward() {
+  await visit();
+  await press('bdo-0002');
+  await press('bdo-0002');
+  await goBack();
+  check('Back leads from a member to the list', [await shown('#side h2'), await cards()], [[], run('bdo', 1, 12)]);
+  check('... and to its row', await focus(), 'bdo-0002');
+  await goForward();
+  check('Forward opens the member again', await shown('#member-name'), ['Kartika Wibowo']);
+
+  await search('jog', 'jog');
+  await press('Next');
+  await goBack();
+  check('Back undoes the turn of a page', await cards(), run('jog', 1, 12));
+  await goBack();
+  check('Back undoes a search', [await field('Cards from').inputValue(), await cards()], ['', run('bdo', 1, 12)]);
+
+  const release = await hold('sub', () => startSearch('sub', ''));
+  await page.goBack();
+  await release();
+  check('a late search does not undo Back', [page.url(), await cards()], [url, run('bdo', 1, 12)]);
+}
+
+async function backFromForm() {
+  await visit();
+  await enter({ Card: 'web-0011', Name: 'Lestari' });
+  await goBack();
+  check('Back leads from the form to the list', [await shown('#side h2'), await cards()], [[], run('bdo', 1, 12)]);
+  await goForward();
+  check('Forward brings its entries back', await entries(), ['web-0011', 'Lestari']);
+  await press('Add');
+  await goBack();
+  check('Back leads from a saved member to the list', [page.url(), await shown('#side h2')], [url, []]);
+}
+
 const PARTS = [
   ordinaryUse,
   searching,
@@ -448,6 +493,8 @@ const PARTS = [
   escaping,
   steadyList,
   messagesOnPhone,
+  backAndForward,
+  backFromForm,
 ];
 
 // Each part has a page of its own, so one that breaks off leaves the others to be checked.

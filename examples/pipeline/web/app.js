@@ -1,4 +1,5 @@
 // app.js - lists members, pages, searches by card number, shows a history, adds a member.
+import { currentView, isSame, remember } from './address.js';
 import { CARD_FORMAT, FIRST_PAGE, Failure, addMember, readMember, readPage } from './api.js';
 import { clearMessages, tell } from './messages.js';
 
@@ -40,39 +41,28 @@ async function load(part, read) {
   }
 }
 
-// ---- what is shown ----
-
-const address = new URLSearchParams(location.search);
-let range = { from: address.get('from') ?? '', to: address.get('to') ?? '' };
-let position = history.state?.position ?? FIRST_PAGE;
-let picked = address.get('member');
-
-// The address has the range and the member, for a reload or a link.  A reload also keeps the page.
-function remember() {
-  const url = new URL(location.pathname, location.origin);
-  for (const [name, value] of Object.entries({ ...range, member: picked })) {
-    if (value) url.searchParams.set(name, value);
-  }
-  history.replaceState({ position }, '', url);
-}
-
 // ---- the list ----
 
 const CARD_BEGINNING = /^([a-z]{0,3}|[a-z]{3}-[0-9]{0,4})$/;
-let listing;
-let neighbors;      // the positions of the previous and the next page
+let listed;         // the shown page: its range and position, and the positions `previous` and `next`
+let listing;        // the promise of the page that was asked for last
+let picked = null;  // the card of the member in the side
 
 function row(member) {
   const tr = document.createElement('tr');
   const open = document.createElement('button');
   open.type = 'button';
   open.textContent = member.id;
-  open.addEventListener('click', () => attempt(() => show(member.id)));
+  open.addEventListener('click', () => attempt(() => openMember(member.id)));
   for (const value of [open, member.name, member.city, member.born]) tr.insertCell().append(value ?? '');
   tr.cells[3].className = 'number';
   tr.dataset.id = member.id;
   tr.classList.toggle('picked', member.id === picked);
   return tr;
+}
+
+function cardButton(card) {
+  return Array.from($('rows').rows).find((tr) => tr.dataset.id === card)?.querySelector('button');
 }
 
 // Pages have no numbers, since each new member would change those of all later pages.
@@ -82,46 +72,55 @@ function pageTitle(members) {
   return `${members[0].id} to ${members.at(-1).id}`;
 }
 
-async function list(wantedRange, wantedPosition) {
-  const page = await load('list', (signal) => readPage(wantedRange, wantedPosition, signal));
-  range = wantedRange;
-  position = page.previous ? wantedPosition : FIRST_PAGE;
-  neighbors = { previous: page.previous, next: page.next };
-  remember();
-
+function drawPage(page) {
+  const focused = document.activeElement;
+  const focusedCard = focused.closest('tr')?.dataset.id;
   $('rows').replaceChildren(...page.members.map(row));
   $('status').textContent = pageTitle(page.members);
-  const focused = document.activeElement;
   $('previous').disabled = !page.previous;
   $('next').disabled = !page.next;
+
+  cardButton(focusedCard)?.focus();
   // Who came to the end with the keyboard goes on with the way back.
   if (focused.disabled) $(focused.id === 'next' ? 'previous' : 'next').focus();
 }
 
-function go(wantedRange, wantedPosition) {
-  listing = list(wantedRange, wantedPosition);
+async function readAndDrawPage(range, position) {
+  const page = await load('list', (signal) => readPage(range, position, signal));
+  listed = { range, position: page.previous ? position : FIRST_PAGE, previous: page.previous, next: page.next };
+  drawPage(page);
+}
+
+function showPage(range, position) {
+  listing = readAndDrawPage(range, position);
   return listing;
 }
 
-async function search(wantedPosition) {
+// Like the other functions named open..., it shows what the user has asked for, as a step that Back undoes.
+async function openPage(range, position) {
+  await showPage(range, position);
+  remember({ range: listed.range, position: listed.position });
+}
+
+function enteredRange() {
   const [from, to] = ['from', 'to'].map((name) => $('search').elements[name].value.trim().toLowerCase());
   if (!CARD_BEGINNING.test(from) || !CARD_BEGINNING.test(to)) {
     throw new Failure(`${CARD_FORMAT} Its beginning is enough.`);
   }
   if (from.slice(0, to.length) > to) throw new Failure(`The range is backward: ${from} comes after ${to}.`);
-  await go({ from, to }, wantedPosition);
+  return { from, to };
 }
 
 // Turns the page of the list that was asked for last, also if that has not arrived yet.
 async function turn({ target: button }) {
   if (isBusy('list')) await listing;
   if (button.disabled) return;
-  await go(range, neighbors[button.id]);
+  await openPage(listed.range, listed[button.id]);
 }
 
 $('search').addEventListener('submit', (event) => {
   event.preventDefault();
-  attempt(() => search(FIRST_PAGE));
+  attempt(() => openPage(enteredRange(), FIRST_PAGE));
 });
 $('next').addEventListener('click', (event) => attempt(() => turn(event)));
 $('previous').addEventListener('click', (event) => attempt(() => turn(event)));
@@ -129,20 +128,24 @@ $('previous').addEventListener('click', (event) => attempt(() => turn(event)));
 // ---- the side ----
 
 // Shows one of the side's parts, and marks the row of the member in it.
-function side(shown, card = null) {
+function showSide(shown, card = null) {
   claim('side');
   for (const part of ['hint', 'member', 'add']) $(part).hidden = part !== shown;
   for (const tr of $('rows').rows) tr.classList.toggle('picked', tr.dataset.id === card);
   picked = card;
-  remember();
+}
+
+function hideSide() {
+  const opener = cardButton(picked) ?? $('new');
+  showSide('hint');
+  opener.focus();
 }
 
 function closeSide() {
-  const opener = $('rows').querySelector('.picked button') ?? $('new');
   if (!$('add').hidden) $('add').reset();
   clearMessages();
-  side('hint');
-  opener.focus();
+  hideSide();
+  remember({ member: null, isAdding: false });
 }
 
 $('close').addEventListener('click', closeSide);
@@ -183,7 +186,7 @@ function loanEntry({ at, title, author }) {
   return entry(at, author ? `${title}, ${author}` : title);
 }
 
-async function show(id) {
+async function showMember(id) {
   const member = await load('side', (signal) => readMember(id, signal));
   if (!member) throw new Failure(`There is no card ${id}.`);
   const facts = [id, member.city, member.born && `born ${member.born}`];
@@ -192,8 +195,13 @@ async function show(id) {
   $('history').replaceChildren(...member.history.nodes.map(historyEntry));
   $('loans').replaceChildren(...member.loans.nodes.map(loanEntry));
   if (member.loans.nodes.length === 0) $('loans').append('Nothing yet');
-  side('member', id);
+  showSide('member', id);
   $('member-name').focus();
+}
+
+async function openMember(id, { replace = false } = {}) {
+  await showMember(id);
+  remember({ member: id, isAdding: false }, { replace });
 }
 
 // ---- a new member ----
@@ -225,28 +233,62 @@ async function add() {
   tell('notice', `Card ${member.id} is saved.`);
   try {
     const updates = [];
-    if (!otherClick.aborted) updates.push(show(member.id));
-    if (!isBusy('list')) updates.push(go(range, position));
+    // The member takes the form's place in the history, too: Back should not lead to an empty form.
+    if (!otherClick.aborted) updates.push(openMember(member.id, { replace: true }));
+    if (listed && !isBusy('list')) updates.push(showPage(listed.range, listed.position));
     await Promise.all(updates);
   } catch (error) {
     throw error instanceof Failure ? new Failure('The page could not be updated. Please reload it.') : error;
   }
 }
 
-$('new').addEventListener('click', () => {
-  clearMessages();
-  side('add');
+function showForm() {
+  showSide('add');
   $('add').elements.born.max = new Date().getFullYear();
   $('add').elements.id.focus();
-});
+}
+
+function openForm() {
+  clearMessages();
+  showForm();
+  remember({ member: null, isAdding: true });
+}
+
+$('new').addEventListener('click', openForm);
 $('add').addEventListener('submit', (event) => {
   event.preventDefault();
   attempt(add);
 });
 
-// ---- the start ----
+// ---- the start, Back and Forward ----
 
-$('search').elements.from.value = range.from;
-$('search').elements.to.value = range.to;
-attempt(() => search(position));
-if (picked) attempt(() => show(picked));
+async function restoreList({ range, position }) {
+  claim('list');
+  if (isSame([range, position], [listed?.range, listed?.position])) return;
+  $('search').elements.from.value = range.from;
+  $('search').elements.to.value = range.to;
+  await showPage(enteredRange(), position);
+}
+
+// The form keeps its entries while it is hidden, so Forward brings them back.
+async function restoreSide({ member, isAdding }) {
+  claim('side');
+  if (isAdding) {
+    showForm();
+  } else if (member) {
+    if (member !== picked) await showMember(member);
+  } else if ($('hint').hidden) {
+    hideSide();
+  }
+}
+
+function restoreView() {
+  const view = currentView();
+  attempt(() => restoreList(view));
+  attempt(() => restoreSide(view));
+}
+
+// The browser would scroll before the view is read again, and away from the focus.
+history.scrollRestoration = 'manual';
+window.addEventListener('popstate', restoreView);
+restoreView();
