@@ -477,6 +477,40 @@ async function backFromForm() {
   check('Back leads from a saved member to the list', [page.url(), await shown('#side h2')], [url, []]);
 }
 
+async function scrollingOnPhone() {
+  const isMemberInView = async () =>
+    await isInView(page.locator('#member-name')) && isInView(page.locator('#history li').first());
+  await page.setViewportSize(PHONE);
+
+  // The length of the list decides how much of the side is in view before the tap.
+  const hiddenBelow = [];
+  for (const last of run('bdo', 2, 12)) {
+    await visit(`?to=${last}`);
+    await press('bdo-0002');
+    if (!await isMemberInView()) hiddenBelow.push(last);
+  }
+  check('on a phone, a tapped member is in view, however long the list is', hiddenBelow, []);
+
+  await visit();
+  await press('Next');
+  check('Next shows the top of the list', await isInView(button('bdo-0013')), true);
+  check('... and takes the focus there', await focus(), 'table');
+  await press('Previous');
+  check('so does Previous', await isInView(button('bdo-0001')), true);
+  await press('Add a member');
+  check('the whole form is in view', await isInView(page.locator('#add')), true);
+
+  const release = await hold('allMembers', () => page.goto(`${url}?member=bdo-0002`));
+  await page.locator('#member').waitFor();
+  await release();
+  check("a late list does not push a link's member out of view", await isMemberInView(), true);
+
+  await visit();
+  await press('Next');
+  await pressTwice('Previous');
+  check('the second click of a double click opens no row that has scrolled under it', await shown('#side h2'), []);
+}
+
 const PARTS = [
   ordinaryUse,
   searching,
@@ -495,6 +529,7 @@ const PARTS = [
   messagesOnPhone,
   backAndForward,
   backFromForm,
+  scrollingOnPhone,
 ];
 
 // Each part has a page of its own, so one that breaks off leaves the others to be checked.

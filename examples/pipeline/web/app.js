@@ -41,6 +41,40 @@ async function load(part, read) {
   }
 }
 
+// ---- scrolling ----
+
+// On a narrow screen the side is below the list.  The focus alone would bring no more than its first line into view.
+function revealSide() {
+  const isBelowList = $('side').offsetTop > $('list').offsetTop;
+  if (isBelowList) $('side').scrollIntoView({ block: 'nearest' });
+}
+
+const sideHasFocus = () => $('side').contains(document.activeElement);
+
+// Next and Previous are below the list, and may be all that is in view of it.
+function revealList() {
+  const isTopInView = $('rows').getBoundingClientRect().top >= 0;
+  if (isTopInView || sideHasFocus()) return;
+  $('list').scrollIntoView({ block: 'start' });
+  $('table').focus({ preventScroll: true });
+}
+
+// If the first click of a double click scrolls or changes the page, the second lands on what nobody aimed at.
+let firstTarget;
+
+function ignoreStrayClick(event) {
+  const isRepeated = event.detail > 1;
+  if (!isRepeated) {
+    firstTarget = event.target;
+  } else if (event.target !== firstTarget) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}
+
+document.addEventListener('mousedown', ignoreStrayClick, { capture: true });
+document.addEventListener('click', ignoreStrayClick, { capture: true });
+
 // ---- the list ----
 
 const CARD_BEGINNING = /^([a-z]{0,3}|[a-z]{3}-[0-9]{0,4})$/;
@@ -89,6 +123,8 @@ async function readAndDrawPage(range, position) {
   const page = await load('list', (signal) => readPage(range, position, signal));
   listed = { range, position: page.previous ? position : FIRST_PAGE, previous: page.previous, next: page.next };
   drawPage(page);
+  // A list of another length has moved the side.
+  if (sideHasFocus()) revealSide();
 }
 
 function showPage(range, position) {
@@ -100,6 +136,7 @@ function showPage(range, position) {
 async function openPage(range, position) {
   await showPage(range, position);
   remember({ range: listed.range, position: listed.position });
+  revealList();
 }
 
 function enteredRange() {
@@ -196,6 +233,7 @@ async function showMember(id) {
   $('loans').replaceChildren(...member.loans.nodes.map(loanEntry));
   if (member.loans.nodes.length === 0) $('loans').append('Nothing yet');
   showSide('member', id);
+  revealSide();
   $('member-name').focus();
 }
 
@@ -245,6 +283,7 @@ async function add() {
 function showForm() {
   showSide('add');
   $('add').elements.born.max = new Date().getFullYear();
+  revealSide();
   $('add').elements.id.focus();
 }
 
@@ -268,6 +307,7 @@ async function restoreList({ range, position }) {
   $('search').elements.from.value = range.from;
   $('search').elements.to.value = range.to;
   await showPage(enteredRange(), position);
+  revealList();
 }
 
 // The form keeps its entries while it is hidden, so Forward brings them back.
