@@ -511,6 +511,28 @@ async function scrollingOnPhone() {
   check('the second click of a double click opens no row that has scrolled under it', await shown('#side h2'), []);
 }
 
+// The page's clock is set forward, so the check does not wait.
+async function silentServer() {
+  await page.clock.install();
+  await visit();
+  await enter({ Card: 'web-0012', Name: 'Made' });
+  let release = await hold('createMember', () => button('Add').click());
+  await page.clock.fastForward('00:35');
+  await idle();
+  check('a save without a response ends as unknown', await errors(),
+    ['It is not known whether card web-0012 was saved. It is safe to add the same member again.']);
+  await release();
+  await press('Add');
+  check('... and can be repeated', await shown('#notice'), ['Card web-0012 is saved.']);
+
+  release = await hold('allMembers', () => button('Next').click());
+  await page.clock.fastForward('00:35');
+  await idle();
+  check('a read without a response ends, too', await errors(),
+    ['The server does not answer. Please check the connection and try again.']);
+  await release();
+}
+
 const PARTS = [
   ordinaryUse,
   searching,
@@ -530,6 +552,7 @@ const PARTS = [
   backAndForward,
   backFromForm,
   scrollingOnPhone,
+  silentServer,
 ];
 
 // Each part has a page of its own, so one that breaks off leaves the others to be checked.

@@ -28,12 +28,17 @@ function inWords(status, { errcode, constraint }, member) {
   return 'The database could not do this just now. Please try again in a moment.';
 }
 
+// A browser waits for minutes, and the form is disabled meanwhile.
+const TIME_LIMIT_MS = 30 * 1000;
+
 async function ask(query, variables, signal) {
+  const signals = [AbortSignal.timeout(TIME_LIMIT_MS)];
+  if (signal) signals.push(signal);
   const response = await fetch('/graphql', {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ query, variables }),
-    signal,
+    signal: AbortSignal.any(signals),
   }).catch(() => null);
   const answer = await response?.json().catch(() => null);
   signal?.throwIfAborted();
