@@ -198,7 +198,7 @@ async function searching() {
   check('... and ends with the last card that begins so', await cards(), run('jog', 110, 120));
   await search("jog 5' OR", '');
   check('a search for no card tells the format', await errors(),
-    ['A card number is three small letters, a dash and four digits, such as jkt-0001. Its beginning is enough.']);
+    ['A card number is three letters, a dash and four digits, such as jkt-0001. Its beginning is enough.']);
   await search('sub', 'jog');
   check('a backward range is told', await errors(), ['The range is backward: sub comes after jog.']);
 }
@@ -533,6 +533,41 @@ async function silentServer() {
   await release();
 }
 
+async function typedCards() {
+  await visit();
+  await enter({ Card: 'WEB-0013 ', Name: 'Nur', City: '\u200B' });
+  await press('Add');
+  check('the form takes a card in capitals and with a blank', await shown('#notice'), ['Card web-0013 is saved.']);
+  check('an invisible city is no city', await shown('#member-facts'), ['web-0013']);
+  await visit('?member=BDO-0002+');
+  check('the address takes such a card, too', [await shown('#member-name'), await shown('.picked button')],
+    [['Kartika Wibowo'], ['bdo-0002']]);
+  await visit('?member=%00');
+  check('a card with NUL is no failure of the database', await errors(), ['There is no card \0.']);
+}
+
+async function unfitTexts() {
+  const badCharacter = 'An entry has a character that cannot be stored. Please type it anew.';
+  const tooLong = 'A name, a city or an e-mail address may have at most 250 characters.';
+  const refusals = [
+    ['a name with NUL', 'Name', 'Oka\0', badCharacter],
+    ['a city with NUL', 'City', 'Ubud\0', badCharacter],
+    ['a name that is too long for the index', 'Name', 'a'.repeat(40000), tooLong],
+    ['a name that is too long for the gateway', 'Name', 'a'.repeat(200000), tooLong],
+    ['a long city', 'City', 'a'.repeat(251), tooLong],
+  ];
+  await visit();
+  await enter({ Card: 'web-0014', Name: '\u200B' });
+  check('the form refuses a name of a zero-width space', await refusedFields(), ['name']);
+
+  for (const [what, label, text, words] of refusals) {
+    await enter({ Card: 'web-0014', Name: 'Oka', City: '' });
+    await field(label).evaluate((input, value) => { input.value = value; }, text);
+    await press('Add');
+    check(`${what} is refused in words`, await errors(), [words]);
+  }
+}
+
 const PARTS = [
   ordinaryUse,
   searching,
@@ -553,6 +588,8 @@ const PARTS = [
   backFromForm,
   scrollingOnPhone,
   silentServer,
+  typedCards,
+  unfitTexts,
 ];
 
 // Each part has a page of its own, so one that breaks off leaves the others to be checked.

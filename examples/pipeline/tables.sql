@@ -33,16 +33,27 @@ CREATE FOREIGN TABLE library.member (
     CONSTRAINT member_born CHECK (born BETWEEN 1900 AND extract(year FROM current_date))
 ) SERVER library OPTIONS (table_name 'member', family 'cf', row_marker 'cf:_0');
 
--- A new member needs a name.  A CHECK would promise that of all rows, and a landing record may lack it.
-CREATE FUNCTION library.require_name() RETURNS trigger LANGUAGE plpgsql AS $$
+-- A new member needs a name, and texts of at most 250 characters: the name becomes a row key of Phoenix's index.
+-- A CHECK would promise that of all rows, and a landing record may lack the name.
+CREATE FUNCTION library.check_new_member() RETURNS trigger LANGUAGE plpgsql AS $$
+DECLARE
+    -- Blanks, control characters, and Unicode's "default ignorable" ones, such as the zero-width space.
+    invisible CONSTANT text := '\s\u0001-\u001F\u007F-\u009F\u00AD\u034F\u061C\u115F\u1160\u17B4\u17B5\u180B-\u180F'
+        '\u200B-\u200F\u2028-\u202E\u2060-\u206F\uFE00-\uFE0F\uFEFF\uFFF0-\uFFF8'
+        '\U0001BCA0-\U0001BCA3\U0001D173-\U0001D17A\U000E0000-\U000E0FFF';
 BEGIN
     -- NFKC turns no-break and wide spaces into plain ones.
-    IF normalize(NEW.name, NFKC) ~ '\S' THEN
-        RETURN NEW;
+    IF NEW.name IS NULL OR normalize(NEW.name, NFKC) !~ ('[^' || invisible || ']') THEN
+        RAISE check_violation USING MESSAGE = 'a member needs a name', CONSTRAINT = 'member_name';
     END IF;
-    RAISE check_violation USING MESSAGE = 'a member needs a name', CONSTRAINT = 'member_name';
+    IF greatest(length(NEW.name), length(NEW.city), length(NEW.email)) > 250 THEN
+        RAISE check_violation USING MESSAGE = 'a name, city or e-mail address has more than 250 characters',
+            CONSTRAINT = 'member_length';
+    END IF;
+    RETURN NEW;
 END $$;
-CREATE TRIGGER member_name BEFORE INSERT ON library.member FOR EACH ROW EXECUTE FUNCTION library.require_name();
+CREATE TRIGGER check_new_member BEFORE INSERT ON library.member
+    FOR EACH ROW EXECUTE FUNCTION library.check_new_member();
 
 -- The same table of HBase: a row for each time at which something of a member was written.
 CREATE FOREIGN TABLE library.member_history (

@@ -185,7 +185,7 @@ pipeline_load() {
     once=$(pipeline_value "$sum")
     pipeline_sql -v storage="$(pipeline_hdfs)/landing" -v staging="$(pipeline_hdfs)/hbase" -f "$PIPELINE/load.sql" >/dev/null
     pipeline_is "loading again changes nothing" "$(pipeline_value "$sum")" "$once"
-    for name in NULL "''" "'   '" "U&'\\00A0\\3000'"; do
+    for name in NULL "''" "'   '" "U&'\\00A0\\3000'" "U&'\\200B'" "U&'\\FEFF \\3164'"; do
         pipeline_is "the table refuses the name $name" \
             "$(pipeline_refusal "INSERT INTO library.member (id, name) VALUES ('tmp-0001', $name)")" member_name
     done

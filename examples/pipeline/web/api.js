@@ -8,19 +8,26 @@ export class Failure extends Error {
   }
 }
 
-export const CARD_FORMAT = 'A card number is three small letters, a dash and four digits, such as jkt-0001.';
+export const CARD_FORMAT = 'A card number is three letters, a dash and four digits, such as jkt-0001.';
+
+const TOO_LONG = 'A name, a city or an e-mail address may have at most 250 characters.';
 
 const CONSTRAINTS = new Map([
   ['member_id', CARD_FORMAT],
   ['member_name', 'A member needs a name.'],
+  ['member_length', TOO_LONG],
   ['member_born', 'The year of birth must be between 1900 and this year.'],
 ]);
-const TAKEN = '23505';
+const TAKEN = '23505';              // unique_violation
+const BAD_CHARACTER = '22021';      // character_not_in_repertoire: no text of PostgreSQL can contain NUL
+const CONTENT_TOO_LARGE = 413;
 
 // `member` is the one that the request was to save, if any.
 function inWords(status, { errcode, constraint }, member) {
   if (errcode === TAKEN) return `Card ${member.id} belongs to somebody already.`;
   if (CONSTRAINTS.has(constraint)) return CONSTRAINTS.get(constraint);
+  if (errcode === BAD_CHARACTER) return 'An entry has a character that cannot be stored. Please type it anew.';
+  if (member && status === CONTENT_TOO_LARGE) return TOO_LONG;
   if (status >= 400 && status < 500) return `The server has refused this (HTTP ${status}).`;
   // Any other error may be that of COMMIT, and the gateway drops the WARNING that says whether rows were written.
   if (member) return `It is not known whether card ${member.id} was saved. It is safe to add the same member again.`;

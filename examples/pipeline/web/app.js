@@ -5,6 +5,11 @@ import { clearMessages, tell } from './messages.js';
 
 const $ = (id) => document.getElementById(id);
 
+// Cards are stored in small letters, and may be typed in any case and with blanks around them.
+const tidyCard = (typed) => typed.trim().toLowerCase();
+const CARD = /^[a-z]{3}-[0-9]{4}$/;
+const CARD_BEGINNING = /^([a-z]{0,3}|[a-z]{3}-[0-9]{0,4})$/;
+
 // ---- messages and waiting ----
 
 // Runs what a click wants; a failure is told in words, and leaves the page as it was.
@@ -77,7 +82,6 @@ document.addEventListener('click', ignoreStrayClick, { capture: true });
 
 // ---- the list ----
 
-const CARD_BEGINNING = /^([a-z]{0,3}|[a-z]{3}-[0-9]{0,4})$/;
 let listed;         // the shown page: its range and position, and the positions `previous` and `next`
 let listing;        // the promise of the page that was asked for last
 let picked = null;  // the card of the member in the side
@@ -140,7 +144,8 @@ async function openPage(range, position) {
 }
 
 function enteredRange() {
-  const [from, to] = ['from', 'to'].map((name) => $('search').elements[name].value.trim().toLowerCase());
+  const from = tidyCard($('search').elements.from.value);
+  const to = tidyCard($('search').elements.to.value);
   if (!CARD_BEGINNING.test(from) || !CARD_BEGINNING.test(to)) {
     throw new Failure(`${CARD_FORMAT} Its beginning is enough.`);
   }
@@ -244,9 +249,15 @@ async function openMember(id, { replace = false } = {}) {
 
 // ---- a new member ----
 
+// Any character but a blank, a control character, or one that has no shape, such as the zero-width space.
+const VISIBLE = /[^\s\p{Control}\p{Default_Ignorable_Code_Point}]/u;
+
 function enteredMember() {
   const member = {};
-  for (const [name, value] of new FormData($('add'))) member[name] = value.trim() || null;
+  for (const [name, value] of new FormData($('add'))) {
+    member[name] = VISIBLE.test(value) ? value.trim() : null;
+  }
+  if (member.id) member.id = tidyCard(member.id);
   if (member.born) member.born = Number(member.born);
   return member;
 }
@@ -293,6 +304,7 @@ function openForm() {
   remember({ member: null, isAdding: true });
 }
 
+$('add').elements.name.pattern = `.*${VISIBLE.source}.*`;
 $('new').addEventListener('click', openForm);
 $('add').addEventListener('submit', (event) => {
   event.preventDefault();
@@ -316,7 +328,9 @@ async function restoreSide({ member, isAdding }) {
   if (isAdding) {
     showForm();
   } else if (member) {
-    if (member !== picked) await showMember(member);
+    const card = tidyCard(member);
+    if (!CARD.test(card)) throw new Failure(`There is no card ${member}.`);
+    if (card !== picked) await showMember(card);
   } else if ($('hint').hidden) {
     hideSide();
   }
