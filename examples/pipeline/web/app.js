@@ -103,18 +103,25 @@ function cardButton(card) {
   return Array.from($('rows').rows).find((tr) => tr.dataset.id === card)?.querySelector('button');
 }
 
+function unbroken(text) {
+  const span = document.createElement('span');
+  span.className = 'unbroken';
+  span.textContent = text;
+  return span;
+}
+
 // Pages have no numbers, since each new member would change those of all later pages.
 function pageTitle(members) {
-  if (members.length === 0) return 'No members there';
-  if (members.length === 1) return members[0].id;
-  return `${members[0].id} to ${members.at(-1).id}`;
+  if (members.length === 0) return ['No members there'];
+  if (members.length === 1) return [members[0].id];
+  return [unbroken(members[0].id), ' to ', unbroken(members.at(-1).id)];
 }
 
 function drawPage(page) {
   const focused = document.activeElement;
   const focusedCard = focused.closest('tr')?.dataset.id;
   $('rows').replaceChildren(...page.members.map(row));
-  $('status').textContent = pageTitle(page.members);
+  $('status').replaceChildren(...pageTitle(page.members));
   $('previous').disabled = !page.previous;
   $('next').disabled = !page.next;
 
