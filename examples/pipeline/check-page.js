@@ -504,11 +504,20 @@ async function scrollingOnPhone() {
   await page.locator('#member').waitFor();
   await release();
   check("a late list does not push a link's member out of view", await isMemberInView(), true);
+}
 
-  await visit();
-  await press('Next');
-  await pressTwice('Previous');
-  check('the second click of a double click opens no row that has scrolled under it', await shown('#side h2'), []);
+// The height of the window decides whether a card, or the gap between two, scrolls under the pointer.
+async function doubleClickOnPhone() {
+  const opened = [];
+  for (const extra of [0, 15, 30, 45]) {
+    await page.setViewportSize({ ...PHONE, height: PHONE.height + extra });
+    await visit();
+    await press('Next');
+    await button('Previous').evaluate((previous) => previous.scrollIntoView({ block: 'end' }));
+    await pressTwice('Previous');
+    opened.push(...await shown('.picked button'));
+  }
+  check('the second click of a double click opens no row that has scrolled under it', opened, []);
 }
 
 // The page's clock is set forward, so the check does not wait.
@@ -587,6 +596,7 @@ const PARTS = [
   backAndForward,
   backFromForm,
   scrollingOnPhone,
+  doubleClickOnPhone,
   silentServer,
   typedCards,
   unfitTexts,
