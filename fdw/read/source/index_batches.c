@@ -139,6 +139,7 @@ stream_has_ended(const EntryStream *stream)
 static EntryStream *
 next_stream(IndexBatchStage *stage)
 {
+	Assert(stage->nstreams > 0);
 	for (int i = 0; i == 0 || (i < stage->nstreams && stream_has_ended(&stage->streams[stage->stream])); i++)
 	{
 		if ((stage->stream = (stage->stream + 1) % stage->nstreams) > 0)
