@@ -20,6 +20,7 @@
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "pgstat.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 
@@ -141,15 +142,25 @@ check_other_tables(const PlannedStmt *plan, Index target, const char *table_name
 	}
 }
 
+Bitmapset *
+htable_add_inputs_of_generated(Relation rel, Bitmapset *offsets)
+{
+	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)
+	{
+		bool		is_generated = TupleDescAttr(RelationGetDescr(rel), attnum - 1)->attgenerated != '\0';
+
+		if (is_generated && bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber, offsets))
+			pull_varattnos(build_column_default(rel, attnum), 1, &offsets);
+	}
+	return offsets;
+}
+
 static void
 check_modification(const HtableModify *modify)
 {
 	const HtableMapping *mapping = modify->mapping;
-	const Bitmapset *updated = NULL;
+	Bitmapset  *keys = NULL;
 
-	if (modify->operation != CMD_DELETE)
-		updated = bms_union(ExecGetUpdatedCols(modify->relinfo, modify->estate),
-							compat_updated_generated_columns(modify->relinfo, modify->estate));
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		htable_refuse_batches("Its table does not have shape \"row\".");
 	htable_refuse_other_write_mode(modify->relinfo, HTABLE_WRITE_TRANSACTION);
@@ -158,11 +169,14 @@ check_modification(const HtableModify *modify)
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for the row key of foreign table \"%s\"", mapping->relname),
 				 errdetail("A run keeps the keys of its rows, and shows them to its caller.")));
+	if (modify->operation == CMD_DELETE)
+		return;
+	/* PostgreSQL's own set of updated generated columns has all of them if the table has a BEFORE trigger. */
 	for (int i = 0; i < mapping->nkeys; i++)
-	{
-		if (bms_is_member(mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber, updated))
-			htable_refuse_batches("It sets a column of the row key.");
-	}
+		keys = bms_add_member(keys, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
+	keys = htable_add_inputs_of_generated(modify->relinfo->ri_RelationDesc, keys);
+	if (bms_overlap(keys, ExecGetUpdatedCols(modify->relinfo, modify->estate)))
+		htable_refuse_batches("It sets a column of the row key.");
 }
 
 QueryDesc *

@@ -138,6 +138,7 @@ key_may_vary(Query *insert)
 {
 	Oid			relid = rt_fetch(insert->resultRelation, insert->rtable)->relid;
 	const HtableMapping *mapping = htable_is_hbase_foreign_table(relid) ? htable_mapping_make(relid) : NULL;
+	Relation	rel = table_open(relid, NoLock);
 	Bitmapset  *keys = NULL;
 
 	if (insert->onConflict != NULL)
@@ -147,6 +148,8 @@ key_may_vary(Query *insert)
 		for (int i = 0; i < mapping->nkeys; i++)
 			keys = bms_add_member(keys, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
 	}
+	keys = htable_add_inputs_of_generated(rel, keys);
+	table_close(rel, NoLock);
 	foreach_ptr(TargetEntry, entry, insert->targetList)
 	{
 		bool		is_key = keys == NULL || bms_is_member(entry->resno - FirstLowInvalidHeapAttributeNumber, keys);

@@ -69,6 +69,9 @@ extern int64 htable_end_batch_statement(QueryDesc *desc, bool runs);
 
 /* ---- allowed_changes.c ---- */
 
+/* Adds the inputs of generated columns to a set of columns, which is numbered as by pull_varattnos. */
+extern Bitmapset *htable_add_inputs_of_generated(Relation rel, Bitmapset *offsets);
+
 /* The foreign table that an UPDATE or DELETE changes. */
 typedef struct HtableBatchTarget
 {

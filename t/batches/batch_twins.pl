@@ -166,6 +166,16 @@ $db->do('DELETE FROM line WHERE id < -450');
 is(call('DELETE FROM t WHERE NOT EXISTS (SELECT FROM line WHERE line.id = t.id)'), 49,
 	'... and so does one that finds no row of a table that the statement reads');
 
+my $bucketed = $t->table('bucketed');
+$t->htool("create\t$bucketed\td");
+$db->do(q{CREATE SCHEMA bucketed; SET search_path = bucketed, public; CREATE FOREIGN TABLE t (
+	bucket int OPTIONS (column ':key') GENERATED ALWAYS AS (id % 8) STORED, id int OPTIONS (column ':key'), hits int)}
+	. " SERVER hbase OPTIONS (table_name '$bucketed', family 'd', encoding 'binary', exclusive 'on');"
+	. ' INSERT INTO t (id, hits) SELECT generate_series(1, 20), 0');
+my $before_rows = 'TRIGGER acts BEFORE UPDATE ON t FOR EACH ROW';
+is(with_trigger($before_rows, 'SELECT', $add), 20, 'a generated key part is no obstacle beside a BEFORE trigger');
+is(with_trigger($before_rows, 'SELECT', 'UPDATE t SET id = -id'), 'SQLSTATE 0A000', '... unless its input is set');
+
 $db->do('SET search_path = parent, public');
 is(with_trigger('TRIGGER acts AFTER UPDATE ON t', 'SELECT', $add), 'SQLSTATE 0A000',
 	"a parent's statement trigger is refused too");
