@@ -20,20 +20,6 @@ typedef struct Sending
 	int64		count[HTABLE_NUM_ROW_OUTCOMES]; /* Rows of the failed batch, counted by outcome. */
 } Sending;
 
-/* Lets the statements that have read these rows know that they must read them again. */
-static void
-stamp_written_rows(const HtableCommitPart *part)
-{
-	HtableRowStamper stamper = htable_stamp_table(part->apply->connection, part->apply->table_name,
-												  list_length(part->writes));
-
-	foreach_ptr(const HtableRowChange, row, part->writes)
-	{
-		htable_stamp_row(&stamper, row->key, htable_change_moves_row(row));
-		htable_stamp_change(&stamper, &row->net, &row->state.visible);
-	}
-}
-
 /* ---- failures: the sender has awaited all outcomes, unless a cancel ended the wait ---- */
 
 static void
@@ -103,7 +89,7 @@ raise_if_partly_written(const Sending *sending)
 	if (written + unknown == 0)
 		return;
 	foreach_ptr(HtableCommitPart, part, commit->shared)
-		stamp_written_rows(part);
+		htable_stamp_written_rows(part->apply, part->writes);
 	MemoryContextSwitchTo(commit->context);
 	reason = CopyErrorData();
 	FlushErrorState();
@@ -122,6 +108,8 @@ raise_rows_were_skipped(const Sending *sending)
 {
 	bool		has_lost_others = TransactionIdIsValid(GetTopTransactionIdIfAny());
 
+	foreach_ptr(const HtableCommitPart, part, sending->commit->shared)
+		htable_sender_told(part->apply->sender);
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 			 errmsg("the transaction was written to HBase in part"),
@@ -172,7 +160,7 @@ send_part(const HtableCommit *commit, const HtableCommitPart *part)
 	/* Ask for atomic writes per region only if there are several rows; a single row is atomic anyway. */
 	htable_apply_start_sending_rows(part->apply, part->rows, list_length(part->writes) > 1);
 	htable_apply_wait_until_written(part->apply);
-	stamp_written_rows(part);
+	htable_stamp_written_rows(part->apply, part->writes);
 	if (part->writes != NIL)
 		htable_endpoint_learn(part->apply->connection, part->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 }

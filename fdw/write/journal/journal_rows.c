@@ -376,8 +376,18 @@ write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 		*row->progress = RC_JOURNAL_UNKNOWN;
 	}
 	htable_journal_update_entry_file(kept);
-	htable_apply_start_sending_rows(apply, missing, false);
-	htable_apply_wait_until_written(apply);
+	/* Attach to the stamps while an error still leaves HBase unchanged. */
+	(void) htable_write_clock();
+	PG_TRY();
+	{
+		htable_apply_start_sending_rows(apply, missing, false);
+		htable_apply_wait_until_written(apply);
+	}
+	PG_FINALLY();
+	{
+		htable_stamp_written_rows(apply, missing);
+	}
+	PG_END_TRY();
 	foreach_ptr(HtableJournalRow, row, rows)
 	{
 		if (row->change.outcome == HTABLE_ROW_WRITTEN)

@@ -121,6 +121,16 @@ like(join(' ', beside_writer("$update AND id <= '00003'", ['00002'])),
 	'the hint of a small COMMIT names a retry of the row, and the endpoint');
 is(outcome($pg->db, q{SELECT count(*) FROM seen WHERE v = 'old'}), 0, '... which is the only one left');
 
+$pg->run('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
+beside_writer(q{UPDATE t SET v = 'new value 2' WHERE id IN ('00001', '00003')}, ['00009'], undef, '00003');
+my $reader = $pg->session;
+$reader->do(q{BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM seen WHERE id = '00003'});
+$gate->run($pg->db, 'SELECT count(*) FROM htable_incomplete_commits, htable_commit_finish(id)', sub { });
+is(outcome($reader, q{UPDATE seen SET v = 'stale' WHERE id = '00003'}) . ' '
+	. outcome($pg->db, q{SELECT v FROM seen WHERE id = '00003'}), 'SQLSTATE 40001 new value 2',
+	'REPEATABLE READ does not overwrite what the repair of a COMMIT has written');
+$reader->disconnect;
+
 $pg->finish;
 $t->finish;
 done_testing;
