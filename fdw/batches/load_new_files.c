@@ -257,6 +257,18 @@ try_group(Call *call)
 	return error;
 }
 
+/* The next call would load the file over the rows of later ones, so those must wait for it. */
+static void
+stop_if_upsert_has_conflict(const Call *call, ErrorData *error)
+{
+	const HtableFileEntry *file = linitial(call->group);
+
+	if (!call->load.is_upsert || !htable_is_worth_retrying(error))
+		return;
+	error->hint = psprintf("Repeat the CALL, which goes on with the file \"%s\".", htable_host_text(file->path));
+	ReThrowError(error);
+}
+
 /* Loads the files from `first` to before `end`. */
 static void
 load_group(Call *call, int first, int end)
@@ -265,7 +277,7 @@ load_group(Call *call, int first, int end)
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	bool		is_single_file = end - first == 1;
 	int			conflicts = 0;
-	const ErrorData *error;
+	ErrorData  *error;
 
 	htable_progress_report("loading files", first, list_length(call->files));
 	call->group = NIL;
@@ -281,7 +293,10 @@ load_group(Call *call, int first, int end)
 		call->rows_loaded += call->rows_of_group;
 	}
 	else if (is_single_file)
+	{
+		stop_if_upsert_has_conflict(call, error);
 		report_failure(call, error);
+	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	if (error != NULL && !is_single_file)
 	{

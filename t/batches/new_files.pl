@@ -131,6 +131,17 @@ is(load($upsert) . ' ' . rows('replaced'), 'SQLSTATE 22000 1,2; 2,3; 6,6', 'no e
 
 $db->do('CREATE SEQUENCE numbers');
 my $set = 'ON CONFLICT (id) DO UPDATE SET n =';
+
+scene(qw(contended local));
+$db->do(q{CREATE FUNCTION contend() RETURNS trigger LANGUAGE plpgsql}
+	. q{ AS $$BEGIN IF NEW.n = 1 THEN RAISE serialization_failure; END IF; RETURN NEW; END$$;}
+	. ' CREATE TRIGGER contend BEFORE INSERT ON contended FOR EACH ROW EXECUTE FUNCTION contend()');
+land("contended/$_", 7 => $_) for 1, 2;
+my $contended = "INSERT INTO contended SELECT id, n FROM arrived $set excluded.n";
+is(load($contended) . ' ' . rows('contended'), 'SQLSTATE 40001 ', 'later files wait for an upsert that has conflicts');
+$db->do('DROP TRIGGER contend ON contended');
+is(load($contended) . ' ' . rows('contended'), '2,2 7,2', '... so the newest file wins');
+
 my $scenes = 0;
 for ([ 'local', "id, n FROM arrived $set excluded.n", '1,1' ],
 	[ 'local', "id, nextval('numbers') FROM arrived $set excluded.n", '1,1' ],
@@ -156,6 +167,16 @@ for ([ 'local', "id, n FROM arrived $set excluded.n", '1,1' ],
 }
 $db->do(q{DELETE FROM htable_loaded_files WHERE target = 'touched10'::regclass});
 is(load('INSERT INTO touched10 AS t SELECT id, n FROM arrived'), '1,1', '... until its row in the log is deleted');
+
+scene('hashed', 'local');
+$db->do('ALTER TABLE hashed ADD number serial, ADD hash text GENERATED ALWAYS AS (md5(number::text)) STORED UNIQUE,'
+	. ' DROP CONSTRAINT hashed_pkey');
+my $hashed = 'INSERT INTO hashed SELECT id, n FROM arrived ON CONFLICT (hash) DO UPDATE SET n = excluded.n';
+land('hashed/a', 1 => 1);
+load($hashed);
+land('hashed/a', 1 => 1);
+is(load($hashed) . ' ' . outcome($db, 'SELECT count(*) FROM hashed'), 'SQLSTATE 22000 1',
+	'a touched file fails if its key is generated from a sequence');
 
 # ---- statements ----
 
