@@ -397,6 +397,7 @@ describe_load(const char *statement, Query *query)
 	load.is_bulk = partitions.bulk == partitions.all;
 	upserting_partitions = clause != NULL ? partitions.keyed : partitions.overwriting;
 	load.is_upsert = has_arbiter || upserting_partitions == partitions.all;
+	load.depends_on_order = clause != NULL || partitions.overwriting > 0;
 	load.is_repeatable = is_repeatable(query, tables) && !partitions.has_before_triggers;
 
 	/* DO NOTHING would keep a partition from overwriting, and a trigger from firing for the rows that are written. */

@@ -25,6 +25,7 @@ typedef struct HtableLoad
 	bool		is_empty;		/* It certainly has no rows. */
 	bool		is_bulk;		/* All partitions are written in mode "bulk". */
 	bool		is_upsert;		/* A record whose key exists makes neither an error nor a second row. */
+	bool		depends_on_order;	/* Of two records with one key, the first or the last may win. */
 	bool		is_repeatable;	/* A record has the same effect each time. */
 	bool		can_complete;	/* Running it again completes a COMMIT that has written a part of the rows. */
 } HtableLoad;

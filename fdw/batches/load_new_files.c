@@ -257,15 +257,13 @@ try_group(Call *call)
 	return error;
 }
 
-/* The next call would load the file over the rows of later ones, so those must wait for it. */
+/* The order of an upsert's files must not depend on other writers' timing, so later files wait for the next call. */
 static void
 stop_if_upsert_has_conflict(const Call *call, ErrorData *error)
 {
-	const HtableFileEntry *file = linitial(call->group);
-
-	if (!call->load.is_upsert || !htable_is_worth_retrying(error))
+	if (!call->load.depends_on_order || !htable_is_worth_retrying(error))
 		return;
-	error->hint = psprintf("Repeat the CALL, which goes on with the file \"%s\".", htable_host_text(file->path));
+	error->hint = "Repeat the CALL, which goes on with this file.";
 	ReThrowError(error);
 }
 
@@ -294,8 +292,8 @@ load_group(Call *call, int first, int end)
 	}
 	else if (is_single_file)
 	{
-		stop_if_upsert_has_conflict(call, error);
 		report_failure(call, error);
+		stop_if_upsert_has_conflict(call, error);
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	if (error != NULL && !is_single_file)

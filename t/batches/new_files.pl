@@ -139,8 +139,19 @@ $db->do(q{CREATE FUNCTION contend() RETURNS trigger LANGUAGE plpgsql}
 land("contended/$_", 7 => $_) for 1, 2;
 my $contended = "INSERT INTO contended SELECT id, n FROM arrived $set excluded.n";
 is(load($contended) . ' ' . rows('contended'), 'SQLSTATE 40001 ', 'later files wait for an upsert that has conflicts');
+is(outcome($db, q{SELECT file FROM htable_loaded_files WHERE file ^@ 'contended/' AND error IS NOT NULL}),
+	'contended/1', '... and the log names its file');
 $db->do('DROP TRIGGER contend ON contended');
 is(load($contended) . ' ' . rows('contended'), '2,2 7,2', '... so the newest file wins');
+
+scene(qw(mixed shared), ", insert_mode 'upsert'");
+$db->do('CREATE TABLE both_kinds (id int, n int) PARTITION BY RANGE (id);'
+	. ' CREATE TABLE local_part PARTITION OF both_kinds FOR VALUES FROM (100) TO (200);'
+	. ' ALTER TABLE both_kinds ATTACH PARTITION mixed FOR VALUES FROM (0) TO (100);'
+	. ' CREATE TRIGGER contend BEFORE INSERT ON mixed FOR EACH ROW EXECUTE FUNCTION contend()');
+land("mixed/$_", 7 => $_) for 1, 2;
+is(load('INSERT INTO both_kinds SELECT id, n FROM arrived') . ' ' . rows('mixed'), 'SQLSTATE 40001 ',
+	'they also wait if only one partition overwrites rows');
 
 my $scenes = 0;
 for ([ 'local', "id, n FROM arrived $set excluded.n", '1,1' ],
