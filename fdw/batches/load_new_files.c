@@ -261,9 +261,11 @@ try_group(Call *call)
 static void
 stop_if_upsert_has_conflict(const Call *call, ErrorData *error)
 {
+	const HtableFileEntry *file = linitial(call->group);
+
 	if (!call->load.depends_on_order || !htable_is_worth_retrying(error))
 		return;
-	error->hint = "Repeat the CALL, which goes on with this file.";
+	error->hint = psprintf("Repeat the CALL, which goes on with the file \"%s\".", htable_host_text(file->path));
 	ReThrowError(error);
 }
 
