@@ -1,8 +1,5 @@
 # stored_data.pl - each release writes the formats that it has introduced, and this one reads all of it after the
 # update.  Two releases do not run on one server.
-#
-# The test copies the sandbox's PostgreSQL tree, and replaces the extension's files in it as a
-# package does.  tools/sandbox/releases.sh builds the earlier releases.
 use strict;
 use warnings;
 
@@ -10,10 +7,10 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use File::Temp;
 use HTableBackup qw(faults said);
 use HTableGate;
 use HTableNode;
+use HTableReleases qw(install);
 use HTableTest qw(put);
 use HTableUnsent;
 use HTableUtils qw(outcome plan_of state_of);
@@ -23,29 +20,6 @@ plan skip_all => 'run it with ./sandbox test full/stored_data' unless $ENV{HTABL
 
 my $t = HTableTest->begin('stored_data');
 my $current = $t->connect->selectrow_array('SELECT htable_fdw_version()');
-my ($bin, $lib, $share) = split /\n/, qx("$ENV{PG_CONFIG}" --bindir --pkglibdir --sharedir);
-my ($tree) = $bin =~ m{^(.*/pgroot)/} or die "$bin is not in a sandbox\n";
-my $copy = File::Temp->newdir('htable_releases.XXXXXX', TMPDIR => 1);
-sub copied { return $copy . substr $_[0], length $tree }
-system('cp', '-a', "$tree/.", "$copy") == 0 or die "cp: $?\n";
-$ENV{PATH} = copied($bin) . ":$ENV{PATH}";
-
-sub install
-{
-	my ($version) = @_;
-	my $build = $ENV{ 'HTABLE_RELEASE_' . $version =~ tr/./_/r };
-	my %from = ($lib => $build ? "$build/lib" : $lib,
-		"$share/extension" => ($build ? "$build/share" : $share) . '/extension');
-
-	# A background worker may load the library at any moment, so each file is renamed into place.
-	for my $target (keys %from)
-	{
-		my $staged = File::Temp->newdir(DIR => copied($target));
-		system('cp', glob("'$from{$target}/htable_*'"), "$staged") == 0 or die "cp: $?\n";
-		rename $_, copied($target) . s{.*/}{/}r or die "$_: $!\n" for glob "'$staged/*'";
-	}
-	return;
-}
 
 my $table = $t->table('account');
 my $pg;
