@@ -9,7 +9,7 @@
 #
 # A fixture's "\i :demo" declares the tables that `./sandbox demo` leaves.
 #
-# Two more sessions follow several pages in a reader's order, and one repeats the query of the upgrade page.
+# Two more sessions follow several pages in a reader's order, and one repeats the query of the upgrade from 1.x.
 use strict;
 use warnings;
 
@@ -44,13 +44,14 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 # The HBase tables that a page expects, with the family "d", and those that it creates.
 my %EXPECTS = (README => [qw(device reading)], commits => ['counter'], encodings => ['sale_event'],
 	history => ['event_log'], indexes => ['by_customer'], import => [qw(shop trip)], pushdown => ['sale'],
-	tables => [qw(visitor post reading point trace click)], transactions => ['stock'], writes => ['person']);
+	tables => [qw(visitor post reading point trace click)], transactions => ['stock'], writes => ['person'],
+	upgrade => [qw(person customer message tag visits)]);
 my %CREATES = (install => ['book'], clients => ['product'], indexes => [qw(account member outbox)],
 	'foreign-keys' => [qw(invoice item)],
 	loading => ['reading'], migrations => ['payment'], queries => ['job'],
 	moves => ['event_2026_12'], moving => [qw(orders purchase shipment shipment_2 iot_sample event_2025_12
 		event_2026_12)],
-	'wide-rows' => ['profile'], upgrade => [qw(bill bill_shared)],
+	'wide-rows' => ['profile'], upgrade => ['bill'], 'upgrade-1x' => [qw(bill bill_shared)],
 	transactions => [qw(account wallet)], functions => [qw(customer invoice receipt crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
@@ -257,10 +258,11 @@ sub check_session
 	return;
 }
 
-# After the steps, the upgrade page's query lists only what the reader may leave as it is.
+# After the steps from 1.x, their query lists only what the reader may leave as it is.  full/upgrade_page.pl takes
+# those from the last release, with that release's library.
 sub check_upgrade_steps
 {
-	my @steps = steps_of('upgrade', blocks_of('docs/operate/upgrade.md'));
+	my @steps = steps_of('upgrade-1x', blocks_of('docs/operate/upgrade-1x.md'));
 	my ($query) = map { $_->{sql} =~ s/;\s*\z//r } grep { defined $_->{shown} } @steps;
 	my $lists = sub {
 		my ($expected) = @_;
@@ -268,7 +270,7 @@ sub check_upgrade_steps
 			sql => "SELECT coalesce(string_agg(step || ' ' || object,"
 			. " ', '), '') = '$expected' AS holds FROM ($query) AS listed" };
 	};
-	return check_session('the upgrade, with its query repeated', 'upgrade', @steps,
+	return check_session('the upgrade, with its query repeated', 'upgrade-1x', @steps,
 		$lists->('5 server hbase, 5 table ledger, 6 table bill, 6 table ledger, 7 table visit, 10 table bill,'
 			. ' 10 table ledger, 12 table arrived, 13 table person'),
 		{ place => 'the remaining steps', sql => q{ALTER FOREIGN TABLE ledger OPTIONS (ADD write_mode 'transaction',
