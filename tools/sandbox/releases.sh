@@ -1,5 +1,5 @@
 # releases.sh - the earlier releases, and their builds from the git history
-# for t/full/stored_data.pl, t/full/costs.pl and the benchmarks.
+# for t/full/stored_data.pl, t/full/upgrade_page.pl, t/full/costs.pl and the benchmarks.
 #
 # The cache has one directory for each commit and PostgreSQL, which is complete or absent.
 # Its lib/ and share/extension/ hold what `make install` installs.
@@ -66,19 +66,28 @@ release_ensure() {
     mv -T "$new" "$dir" 2>/dev/null || rm -rf "$new"    # A concurrent call has finished first.
 }
 
-# Runs full/stored_data, and passes it each release's build in a variable such as HTABLE_RELEASE_1_3.
-suite_stored_data() (
+# suite_with_releases NAME RELEASE...: runs that test, and passes it the build of each VERSION:COMMIT in a variable
+# such as HTABLE_RELEASE_1_3.
+suite_with_releases() (
+    name=$1
+    shift
     begin=$SECONDS
-    for release in $RELEASES; do
+    for release in "$@"; do
         version=${release%:*}
         if ! (release_ensure "${release#*:}"); then
-            test_left full/stored_data 0 1 $((SECONDS - begin))
+            test_left "$name" 0 1 $((SECONDS - begin))
             return
         fi
         export "HTABLE_RELEASE_${version/./_}=$(release_dir "${release#*:}")"
     done
-    tests_queue 1 full/stored_data
+    tests_queue 1 "$name"
 )
+
+# shellcheck disable=SC2086
+suite_stored_data() { suite_with_releases full/stored_data $RELEASES; }
+
+# The page and its test name the release from which they upgrade.
+suite_upgrade_page() { suite_with_releases full/upgrade_page "2.0:$(release_commit 2.0)"; }
 
 # Runs full/costs, and passes it the builds of HTABLE_PREVIOUS_RELEASE and, if that is set, of HTABLE_NEW_RELEASE.
 suite_costs() (

@@ -48,6 +48,7 @@ orm_indexes      servers              index migrations of Django and Active Reco
 orm_keys         servers              SQLAlchemy, Alembic, Django, Active Record and pgjdbc on a parent with a primary key
 application_keys servers              Django and MLflow on moved tables with foreign keys
 stored_data      servers              what each earlier release has stored, read by this one after the update
+upgrade_page     servers              a primary and a standby of the last release, upgraded by the manual's statements
 recovery         servers              the manual's recipes for recovery, failover and logical replication
 postgres_files   servers              PostgreSQL's regression files
 isolation        servers              PostgreSQL's isolation specs
@@ -73,7 +74,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|views|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|application_keys|stored_data|costs|recovery|bulk_cluster|bulk_kerberos|hosts_.*)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|views|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|orm_keys|application_keys|stored_data|upgrade_page|costs|recovery|bulk_cluster|bulk_kerberos|hosts_.*)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -159,6 +160,7 @@ suites_open_full() {
     suite_part orm_keys suite_orm_keys
     suite_part application_keys suite_application_keys
     suite_part stored_data suite_stored_data
+    suite_part upgrade_page suite_upgrade_page
     suite_part recovery suite_recovery
     suite_part postgres_files suite_postgres_files
     suite_part isolation suite_isolation
@@ -197,7 +199,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/orm_indexes|full/orm_keys|full/application_keys|full/stored_data|full/costs|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/orm_indexes|full/orm_keys|full/application_keys|full/stored_data|full/upgrade_page|full/costs|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_views|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             full/hosts_*) suite_hosts "$name" ;;
             *) cluster+=("$name") ;;
