@@ -257,13 +257,20 @@ try_group(Call *call)
 	return error;
 }
 
+/* A file that has changed is no conflict: only the next call lists it again, and then takes it for the newest. */
+static bool
+is_conflict(const ErrorData *error)
+{
+	return htable_is_worth_retrying(error) && !htable_is_file_changed_error(error);
+}
+
 /* The order of an upsert's files must not depend on other writers' timing, so later files wait for the next call. */
 static void
 stop_if_upsert_has_conflict(const Call *call, ErrorData *error)
 {
 	const HtableFileEntry *file = linitial(call->group);
 
-	if (!call->load.depends_on_order || !htable_is_worth_retrying(error))
+	if (!call->load.depends_on_order || !is_conflict(error))
 		return;
 	error->hint = psprintf("Repeat the CALL, which goes on with the file \"%s\".", htable_host_text(file->path));
 	ReThrowError(error);
@@ -285,7 +292,7 @@ load_group(Call *call, int first, int end)
 		call->group = lappend(call->group, list_nth(call->files, i));
 	do
 		error = try_group(call);
-	while (error != NULL && is_single_file && htable_is_worth_retrying(error) && ++conflicts < MAX_CONFLICTS_OF_FILE);
+	while (error != NULL && is_single_file && is_conflict(error) && ++conflicts < MAX_CONFLICTS_OF_FILE);
 
 	if (error == NULL)
 	{

@@ -67,14 +67,22 @@ request_next_chunk(HtableFileStream *stream)
 		rc_storage_poll(htable_session_client(stream->storage->connection));
 }
 
+#define FILE_CHANGED_MESSAGE	"file \"%s\" has changed since it was listed"
+
 static void
 raise_file_changed_error(const HtableFileStream *stream)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg("file \"%s\" has changed since it was listed", htable_host_text(stream->entry->path)),
+			 errmsg(FILE_CHANGED_MESSAGE, htable_host_text(stream->entry->path)),
 			 errhint("Write files under a name that begins with \".\" or \"_\", "
 					 "and rename them when they are complete.")));
+}
+
+bool
+htable_is_file_changed_error(const ErrorData *error)
+{
+	return error->message_id != NULL && strcmp(error->message_id, FILE_CHANGED_MESSAGE) == 0;
 }
 
 /*
@@ -107,10 +115,12 @@ await_next_chunk(HtableFileStream *stream)
 	if (stream->ended)
 		return false;
 	status = htable_file_await_transfer(stream->handle, PG_INT64_MAX, &err);
-	if (status == RC_FILE_DAMAGED || (status == RC_OK && !file_still_matches_listing(stream)))
+	if (status == RC_FILE_DAMAGED || status == RC_FILE_CHANGED)
 		raise_file_changed_error(stream);
 	if (status != RC_OK)
 		htable_raise(stream->storage->connection, "", &err);
+	if (!file_still_matches_listing(stream))
+		raise_file_changed_error(stream);
 	len = rc_transfer_received_bytes(stream->handle->transfer);
 	stream->ended = file_fits_in_one_chunk(stream) || len == 0;
 	stream->received += len;
