@@ -227,8 +227,8 @@ static void
 set_calendar_from_metadata(rc_avro_file *file, rc_bytes value)
 {
 	static const char *const utc[] = {"UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z", "+00:00", NULL};
-	bool		is_spark_2 = file->entry == SPARK_VERSION_ENTRY && value.len >= 2 && memcmp(value.data, "2.", 2) == 0;
-	bool		is_hybrid_hive = file->entry == HIVE_PROLEPTIC_ENTRY && rc_bytes_equal(value, rc_bytes_cstr("false"));
+	bool		is_spark_2 = file->entry == SPARK_VERSION_ENTRY && rc_bytes_start_with(value, rc_bytes_cstr("2."));
+	bool		is_hybrid_hive = file->entry == HIVE_PROLEPTIC_ENTRY && rc_bytes_is(value, "false");
 
 	if (file->entry == SPARK_LEGACY_ENTRY || is_spark_2 || is_hybrid_hive)
 		file->is_hybrid = true;

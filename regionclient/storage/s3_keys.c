@@ -93,7 +93,7 @@ rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile)
 
 	rc_s3_keys_free(keys);
 	/* Skip a byte order mark. */
-	if (text.len >= 3 && memcmp(text.data, "\xEF\xBB\xBF", 3) == 0)
+	if (rc_bytes_start_with(text, rc_bytes_cstr("\xEF\xBB\xBF")))
 		at += 3;
 	while (at < end)
 	{

@@ -677,7 +677,7 @@ columns_of_read_families(const HtableMapping *mapping, HtableMarkerRule rule, co
 static bool
 changes_most_blocks(PlannerInfo *root, const ForeignPath *path, const Division *division)
 {
-	return division->points || lsecond(path->fdw_private) != NULL ||
+	return division->points || htable_index_of_path(path) != NULL ||
 		((path->path.param_info != NULL || htable_reads_one_relation(root)) &&
 		 path->path.rows >= MIN_SHARE_TO_CHANGE_MOST_BLOCKS * division->rows_read);
 }
@@ -689,7 +689,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	HtableRelInfo *info = rel->fdw_private;
 	HtableClauseContext cx = {root, rel, info->mapping, NIL};
 	HtableLookupPlan *lookup = htable_lookup_of_path(path);
-	const HtableIndexUse *index = htable_index_rematch(root, rel, lsecond(path->fdw_private), clauses);
+	const HtableIndexUse *index = htable_index_rematch(root, rel, htable_index_of_path(path), clauses);
 	List	   *seek = lookup == NULL ? lthird(path->fdw_private) : NIL;
 	bool		is_distinct = seek != NIL && intVal(list_nth(seek, HTABLE_SEEK_DISTINCT)) > 0;
 	bool		whole = lookup != NULL ||
@@ -716,7 +716,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 		path = memcpy(makeNode(ForeignPath), path, sizeof(ForeignPath));
 		path->path.pathkeys = NIL;
 	}
-	divide_clauses(&cx, clauses, lookup, boolVal(linitial(path->fdw_private)), &division);
+	divide_clauses(&cx, clauses, lookup, htable_path_is_reversed(path), &division);
 	stops_early = !division.points && htable_scan_stops_early(root, &path->path, index, lookup);
 	/* which of the processes delivers the rows of a LIMIT nobody knows */
 	if (!path->path.parallel_aware && htable_limit_is_ours(root, rel, path->path.pathkeys, division.local))

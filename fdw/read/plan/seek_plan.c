@@ -177,7 +177,7 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	double		short_trial = TRIAL_SEEKS / reads / passes / Max(info->mapping->options->salt_buckets, 1);
 	bool		is_guess = groups_are_guessed(rel) && info->mapping->options->can->has_servers;
 	double		trial = is_guess ? Max(affordable, short_trial) : -1;
-	bool		must_stay_reversed = boolVal(linitial(path->fdw_private)) && path->path.pathkeys != NIL;
+	bool		must_stay_reversed = htable_path_is_reversed(path) && path->path.pathkeys != NIL;
 	double		most_groups = groups;
 	double		rows_read = htable_cost_rows_read(root, rel, &info->restrictions);
 	bool		may_have_dependent_parts = fewest_groups < groups && info->mapping->options->can->has_servers;

@@ -171,10 +171,10 @@ may_have_expired_cells(RowStateLookup *lookup, const rc_row *row)
 	lookup->has_expiry = true;
 	if (lookup->expiry.families.n > 0)
 	{
+		int64		expired_before = htable_instant_now() + CLOCK_SKEW_MS - lookup->expiry.least_ttl * 1000;
+
 		for (size_t i = 0; i < row->ncells; i++)
 		{
-			int64		expired_before = htable_instant_now() + CLOCK_SKEW_MS - lookup->expiry.least_ttl * 1000;
-
 			if ((int64) row->cells[i].timestamp < expired_before &&
 				htable_kept_families_contain(&lookup->expiry.families, row->cells[i].family))
 				return true;

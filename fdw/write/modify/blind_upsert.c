@@ -25,14 +25,9 @@
 static bool
 assigns_only_from_excluded(const ModifyTable *plan)
 {
-	ListCell   *lc;
-	ListCell   *lc2;
-
-	forboth(lc, plan->onConflictSet, lc2, plan->onConflictCols)
+	for (int i = 0; i < list_length(plan->onConflictCols); i++)
 	{
-		const Var  *var = (const Var *) lfirst_node(TargetEntry, lc)->expr;
-
-		if (!IsA(var, Var) || var->varno != INNER_VAR || var->varattno != lfirst_int(lc2))
+		if (!htable_assignment_copies_excluded(plan, i))
 			return false;
 	}
 	return true;

@@ -94,10 +94,10 @@ columns_copied_from_excluded(const HtableModify *modify, const ModifyTable *plan
 
 	for (int i = 0; i < list_length(plan->onConflictCols); i++)
 	{
-		const Var  *var = (const Var *) list_nth_node(TargetEntry, plan->onConflictSet, i)->expr;
+		int			attnum = list_nth_int(plan->onConflictCols, i);
 
-		if (IsA(var, Var) && var->varno == INNER_VAR && var->varattno == list_nth_int(plan->onConflictCols, i))
-			offsets = bms_add_member(offsets, var->varattno - FirstLowInvalidHeapAttributeNumber);
+		if (htable_assignment_copies_excluded(plan, i))
+			offsets = bms_add_member(offsets, attnum - FirstLowInvalidHeapAttributeNumber);
 	}
 	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
 }
