@@ -35,6 +35,7 @@ typedef struct Call
 	List	   *group;
 	HtableRun	run;
 	int64		rows_of_group;
+	bool		has_outdated_file;	/* One of its files has changed since the listing. */
 	const ErrorData *error;		/* Why its only file cannot be loaded. */
 
 	int64		files_loaded;
@@ -226,7 +227,9 @@ insert_group(void *arg)
 	const HtableUnloadedFile *first = linitial(call->group);
 	QueryDesc  *desc;
 
-	htable_current_batch = (HtableCurrentBatch) {call->run.id,.reads_files = true,.files = call->group};
+	htable_current_batch = (HtableCurrentBatch) {
+		call->run.id,.reads_files = true,.files = call->group,.has_outdated_file = &call->has_outdated_file
+	};
 	desc = htable_start_allowed_load(&call->load, first->is_interrupted);
 	foreach_ptr(const HtableUnloadedFile, file, call->group)
 		refuse_to_load_rows_twice(&call->load, file);
@@ -243,6 +246,7 @@ try_group(Call *call)
 {
 	ErrorData  *error;
 
+	call->has_outdated_file = false;
 	htable_take_step(begin_run, call);
 	if ((error = htable_try_transaction(insert_group, call)) == NULL)
 		return NULL;
@@ -257,11 +261,11 @@ try_group(Call *call)
 	return error;
 }
 
-/* A file that has changed is no conflict: only the next call lists it again, and then takes it for the newest. */
+/* A change of the loaded file is no conflict: only the next call lists it again, and then takes it for the newest. */
 static bool
-is_conflict(const ErrorData *error)
+is_conflict(const Call *call, const ErrorData *error)
 {
-	return htable_is_worth_retrying(error) && !htable_is_file_changed_error(error);
+	return htable_is_worth_retrying(error) && !call->has_outdated_file;
 }
 
 /* The order of an upsert's files must not depend on other writers' timing, so later files wait for the next call. */
@@ -270,7 +274,7 @@ stop_if_upsert_has_conflict(const Call *call, ErrorData *error)
 {
 	const HtableFileEntry *file = linitial(call->group);
 
-	if (!call->load.depends_on_order || !is_conflict(error))
+	if (!call->load.depends_on_order || !is_conflict(call, error))
 		return;
 	error->hint = psprintf("Repeat the CALL, which goes on with the file \"%s\".", htable_host_text(file->path));
 	ReThrowError(error);
@@ -292,7 +296,7 @@ load_group(Call *call, int first, int end)
 		call->group = lappend(call->group, list_nth(call->files, i));
 	do
 		error = try_group(call);
-	while (error != NULL && is_single_file && is_conflict(error) && ++conflicts < MAX_CONFLICTS_OF_FILE);
+	while (error != NULL && is_single_file && is_conflict(call, error) && ++conflicts < MAX_CONFLICTS_OF_FILE);
 
 	if (error == NULL)
 	{

@@ -8,6 +8,7 @@
  */
 #include "files.h"
 
+#include "fdw/core/base/current_batch.h"
 #include "fdw/core/codec/codec.h"
 
 /* Bytes per read of a local file; fits the processor's cache. */
@@ -67,22 +68,16 @@ request_next_chunk(HtableFileStream *stream)
 		rc_storage_poll(htable_session_client(stream->storage->connection));
 }
 
-#define FILE_CHANGED_MESSAGE	"file \"%s\" has changed since it was listed"
-
 static void
 raise_file_changed_error(const HtableFileStream *stream)
 {
+	if (list_member_ptr(htable_current_batch.files, stream->entry))
+		*htable_current_batch.has_outdated_file = true;
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg(FILE_CHANGED_MESSAGE, htable_host_text(stream->entry->path)),
+			 errmsg("file \"%s\" has changed since it was listed", htable_host_text(stream->entry->path)),
 			 errhint("Write files under a name that begins with \".\" or \"_\", "
 					 "and rename them when they are complete.")));
-}
-
-bool
-htable_is_file_changed_error(const ErrorData *error)
-{
-	return error->message_id != NULL && strcmp(error->message_id, FILE_CHANGED_MESSAGE) == 0;
 }
 
 /*

@@ -144,6 +144,34 @@ is(outcome($db, q{SELECT file FROM htable_loaded_files WHERE file ^@ 'contended/
 $db->do('DROP TRIGGER contend ON contended');
 is(load($contended) . ' ' . rows('contended'), '2,2 7,2', '... so the newest file wins');
 
+# The trigger's program appends to a file that its query has listed, and has not read yet.
+scene(qw(priced local));
+land("prices/$_", $_ => 0) for 1, 2;
+my $second_price = $lake->directory . '/prices/2';
+chmod 0666, $second_price;
+$db->do(<<"SQL");
+CREATE FOREIGN TABLE prices (id int, n int) SERVER lake OPTIONS (path 'prices', format 'jsonl');
+CREATE SEQUENCE price_reads;
+CREATE FUNCTION read_prices() RETURNS trigger LANGUAGE plpgsql AS \$\$
+DECLARE
+    listed CURSOR FOR SELECT id FROM prices;
+    first_id int;
+BEGIN
+    OPEN listed;
+    FETCH listed INTO first_id;
+    IF NEW.n = 1 AND nextval('price_reads') <= 2 THEN
+        COPY (SELECT '{"id": 3, "n": 0}') TO PROGRAM 'cat >> $second_price';
+    END IF;
+    MOVE ALL FROM listed;
+    CLOSE listed;
+    RETURN NEW;
+END\$\$;
+CREATE TRIGGER read_prices BEFORE INSERT ON priced FOR EACH ROW EXECUTE FUNCTION read_prices()
+SQL
+land("priced/$_", 7 => $_) for 1, 2;
+is(load("INSERT INTO priced SELECT id, n FROM arrived $set excluded.n") . ' ' . rows('priced'), '2,2 7,2',
+	'a file is tried again if another table\'s file has changed under its trigger');
+
 scene(qw(mixed shared), ", insert_mode 'upsert'");
 $db->do('CREATE TABLE both_kinds (id int, n int) PARTITION BY RANGE (id);'
 	. ' CREATE TABLE local_part PARTITION OF both_kinds FOR VALUES FROM (100) TO (200);'

@@ -28,6 +28,7 @@ typedef struct HtableCurrentBatch
 	bool		reads_files;
 	List	   *files;
 	ForeignScanState *file_scan;
+	bool	   *has_outdated_file;	/* Is set before the error that one of these files has changed since its listing. */
 
 	/*
 	 * If this is set, COMMIT leaves out the rows that other writers have changed.  It then passes their keys, as bytea
