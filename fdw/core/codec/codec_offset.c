@@ -67,12 +67,7 @@ htable_decode_offset_binary(HtableCodec *codec, const char *data, Size len, Datu
 
 	if (unlikely(!htable_offset_binary_read(codec, data, len, &number, bad)))
 		return false;
-	if (type == INT2OID)
-		*value = Int16GetDatum((int16) number);
-	else if (type == INT4OID)
-		*value = Int32GetDatum((int32) number);
-	else
-		*value = Int64GetDatum(number);
+	*value = htable_datum_of_internal_number(type, number);
 	return true;
 }
 
@@ -80,16 +75,9 @@ void
 htable_encode_offset_binary(HtableCodec *codec, Datum value, StringInfo out)
 {
 	Oid			type = ((HtableCodecState *) codec)->base_type;
-	int64		number;
+	int64		number = htable_internal_number_of_datum(type, value);
 	int64		least;
 	int64		greatest;
-
-	if (type == INT2OID)
-		number = DatumGetInt16(value);
-	else if (type == INT4OID)
-		number = DatumGetInt32(value);
-	else
-		number = DatumGetInt64(value);
 
 	/* A signed integer has the width of its type, so only an unsigned one can be out of range. */
 	htable_offset_limits(codec, &least, &greatest);

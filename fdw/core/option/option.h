@@ -199,8 +199,11 @@ typedef enum HtableLayout
 	HTABLE_LAYOUT_PACKED
 } HtableLayout;
 
-/* HBase's names of compression codecs, each between spaces.  htable_check_codec must list the same. */
+/* HBase's names of compression codecs, each between spaces. */
 #define HTABLE_HBASE_CODECS	" NONE GZ SNAPPY LZ4 LZO ZSTD BZIP2 BROTLI LZMA "
+
+/* Is the word one of a list like that? */
+extern bool htable_is_among_choices(const char *word, const char *choices);
 
 /* Whether queries rely on each row having the row marker (statistics/audit.c). */
 typedef enum HtableMarkerTrust

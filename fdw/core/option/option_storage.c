@@ -110,24 +110,19 @@ htable_check_bulk_url(const char *value, const char **must)
 	return strlen(value) >= MAXPGPATH ? "The path is too long." : NULL;
 }
 
+bool
+htable_is_among_choices(const char *word, const char *choices)
+{
+	return strchr(word, ' ') == NULL && strstr(choices, psprintf(" %s ", word)) != NULL;
+}
+
 const char *
 htable_check_codec(const char *value, const char **must)
 {
-	/* The names of HTABLE_HBASE_CODECS, by which the attributes of column families are checked. */
-	static const char *const codecs[] = {"NONE", "GZ", "SNAPPY", "LZ4", "LZO", "ZSTD", "BZIP2", "BROTLI", "LZMA"};
-	const char *name = asc_toupper(value, strlen(value));
-	StringInfoData choices;
-
 	*must = "the name of one of HBase's compression codecs";
-	for (int i = 0; i < lengthof(codecs); i++)
-	{
-		if (strcmp(name, codecs[i]) == 0)
-			return NULL;
-	}
-	initStringInfo(&choices);
-	for (int i = 0; i < lengthof(codecs); i++)
-		appendStringInfo(&choices, " %s", codecs[i]);
-	return psprintf("They are%s.", choices.data);
+	if (htable_is_among_choices(asc_toupper(value, strlen(value)), HTABLE_HBASE_CODECS))
+		return NULL;
+	return psprintf("They are%.*s.", (int) strlen(HTABLE_HBASE_CODECS) - 1, HTABLE_HBASE_CODECS);
 }
 
 /* ---- conflicts between options ---- */

@@ -37,6 +37,13 @@ static const HtableTableChange namespace_creation;
 /* ---- what all have in common ---- */
 
 void
+htable_require_argument(FunctionCallInfo fcinfo, int position, const char *name)
+{
+	if (PG_ARGISNULL(position))
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", name)));
+}
+
+void
 htable_ddl_check_writable(const char *function)
 {
 	PreventCommandIfReadOnly(function);

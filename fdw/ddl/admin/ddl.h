@@ -40,6 +40,9 @@ extern int64 htable_oldest_region_time(HtableConnection *connection, const char 
 
 /* ---- ddl.c: checks and steps that all changes share ---- */
 
+/* Raises 22004 if an argument of the SQL function is NULL. */
+extern void htable_require_argument(FunctionCallInfo fcinfo, int position, const char *name);
+
 /* Raises 25006 if the SQL function may not change HBase now. */
 extern void htable_ddl_check_writable(const char *function);
 

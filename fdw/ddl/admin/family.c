@@ -134,8 +134,7 @@ seconds_value(const char *name, const char *text)
 static const char *
 choice_value(const Attribute *attribute, const char *text)
 {
-	if (strchr(text, ' ') != NULL || text[0] == '\0' ||
-		strstr(attribute->choices, psprintf(" %s ", text)) == NULL)
+	if (!htable_is_among_choices(text, attribute->choices))
 	{
 		char	   *choices = pstrdup(attribute->choices + 1);
 

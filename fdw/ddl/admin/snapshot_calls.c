@@ -133,9 +133,8 @@ htable_snapshot(PG_FUNCTION_ARGS)
 {
 	const HtableMapping *mapping;
 
-	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-						errmsg("\"%s\" must not be NULL", PG_ARGISNULL(0) ? "foreign_table" : "name")));
+	htable_require_argument(fcinfo, 0, "foreign_table");
+	htable_require_argument(fcinfo, 1, "name");
 	htable_ddl_check_writable("htable_snapshot()");
 	mapping = htable_ddl_readable(PG_GETARG_OID(0));
 	htable_ddl_check_not_system(mapping->table_name);

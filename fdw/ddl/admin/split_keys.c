@@ -373,8 +373,7 @@ htable_split_keys(PG_FUNCTION_ARGS)
 	int			regions;
 
 	/* A NULL result would make htable_create_table, which is strict, do nothing. */
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", "regions")));
+	htable_require_argument(fcinfo, 0, "regions");
 	regions = PG_GETARG_INT32(0);
 	if (regions < 1 || regions > MAX_PRESPLIT_REGIONS)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),

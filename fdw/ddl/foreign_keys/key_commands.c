@@ -360,27 +360,10 @@ end_command(Command *command)
 
 /* ---- guards ---- */
 
-static bool
-cascades(const Node *stmt)
-{
-	if (IsA(stmt, DropStmt))
-		return ((const DropStmt *) stmt)->behavior == DROP_CASCADE;
-	if (IsA(stmt, DropOwnedStmt))
-		return ((const DropOwnedStmt *) stmt)->behavior == DROP_CASCADE;
-	if (!IsA(stmt, AlterTableStmt))
-		return false;
-	foreach_node(AlterTableCmd, cmd, ((const AlterTableStmt *) stmt)->cmds)
-	{
-		if (cmd->behavior == DROP_CASCADE)
-			return true;
-	}
-	return false;
-}
-
 static void
 drop_dependent_key(const Node *stmt, const char *id, const char *name, Oid referring)
 {
-	if (!cascades(stmt))
+	if (!htable_statement_cascades(stmt))
 		ereport(ERROR,
 				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				 errmsg("cannot drop desired object(s) because other objects depend on them"),

@@ -319,28 +319,30 @@ may_replace_or_rename_object(const Node *stmt)
 	return IsA(stmt, CreateFunctionStmt) || IsA(stmt, RenameStmt) || IsA(stmt, AlterObjectSchemaStmt);
 }
 
+bool
+htable_statement_cascades(const Node *stmt)
+{
+	if (IsA(stmt, DropStmt))
+		return ((const DropStmt *) stmt)->behavior == DROP_CASCADE;
+	if (IsA(stmt, DropOwnedStmt))
+		return ((const DropOwnedStmt *) stmt)->behavior == DROP_CASCADE;
+	if (!IsA(stmt, AlterTableStmt))
+		return false;
+	foreach_node(AlterTableCmd, cmd, ((const AlterTableStmt *) stmt)->cmds)
+	{
+		if (cmd->behavior == DROP_CASCADE)
+			return true;
+	}
+	return false;
+}
+
 HtableIndexWatch *
 htable_index_watch_begin(const Node *stmt)
 {
-	HtableIndexWatch watch = {CurrentMemoryContext};
+	HtableIndexWatch watch = {CurrentMemoryContext,.cascades = htable_statement_cascades(stmt)};
 
-	if (IsA(stmt, DropStmt))
-	{
+	if (IsA(stmt, DropStmt) || IsA(stmt, DropOwnedStmt) || watch.cascades)
 		watch.drops = true;
-		watch.cascades = ((const DropStmt *) stmt)->behavior == DROP_CASCADE;
-	}
-	else if (IsA(stmt, DropOwnedStmt))
-	{
-		watch.drops = true;
-		watch.cascades = ((const DropOwnedStmt *) stmt)->behavior == DROP_CASCADE;
-	}
-	else if (IsA(stmt, AlterTableStmt))
-	{
-		foreach_node(AlterTableCmd, cmd, ((const AlterTableStmt *) stmt)->cmds)
-			watch.drops |= cmd->behavior == DROP_CASCADE;
-		if (!(watch.cascades = watch.drops))
-			return NULL;
-	}
 	else if (IsA(stmt, AlterFunctionStmt))
 		watch.keeps_results = htable_option_given(((const AlterFunctionStmt *) stmt)->actions, "strict") == NULL;
 	else if (!may_replace_or_rename_object(stmt))

@@ -163,6 +163,9 @@ extern void htable_refuse_uncopied_indexes(Oid relid, const List *elements);
 /* The indexes that one utility statement may affect through the objects that they use. */
 typedef struct HtableIndexWatch HtableIndexWatch;
 
+/* Is it a DROP or an ALTER TABLE with CASCADE? */
+extern bool htable_statement_cascades(const Node *stmt);
+
 /* Returns NULL if the statement can change no such object. */
 extern HtableIndexWatch *htable_index_watch_begin(const Node *stmt);
 

@@ -583,9 +583,8 @@ parse_arguments(FunctionCallInfo fcinfo)
 {
 	Restore		restore = {.salt = (uint32) htable_random_number() | 1};
 
-	if (PG_ARGISNULL(2) || PG_ARGISNULL(3))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-						errmsg("\"%s\" must not be NULL", PG_ARGISNULL(2) ? "allow_gaps" : "force")));
+	htable_require_argument(fcinfo, 2, "allow_gaps");
+	htable_require_argument(fcinfo, 3, "force");
 	if (!PG_ARGISNULL(0))
 		restore.name_space = htable_ddl_namespace_name(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	if (!PG_ARGISNULL(1))

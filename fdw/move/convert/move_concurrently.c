@@ -750,9 +750,9 @@ htable_move_concurrently(PG_FUNCTION_ARGS)
 	ErrorContextCallback context = {error_context_stack, describe_move, &call};
 	bool		has_parent_argument = PG_NARGS() > lengthof(plain_form);
 
-	if (PG_ARGISNULL(1) || (has_parent_argument && PG_ARGISNULL(3)))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-						errmsg("\"%s\" must not be NULL", PG_ARGISNULL(1) ? "server" : "parent")));
+	htable_require_argument(fcinfo, 1, "server");
+	if (has_parent_argument)
+		htable_require_argument(fcinfo, 3, "parent");
 	if (!htable_may_create_index_tables())
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, "htable_move");
 	require_execute("htable_move_concurrently", plain_form, lengthof(plain_form), OBJECT_PROCEDURE);

@@ -80,8 +80,7 @@ htable_move_begin_procedure(FunctionCallInfo fcinfo, const char *name)
 	Oid			relid = PG_GETARG_OID(0);
 	LOCKTAG		tag = procedure_lock(relid);
 
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", "local_table")));
+	htable_require_argument(fcinfo, 0, "local_table");
 	htable_procedure_begin(fcinfo, name);
 	htable_ddl_check_writable(name);
 	(void) htable_check_caller_owns_table(relid);

@@ -462,13 +462,6 @@ htable_move_check_table(HtableTableMove *move)
 	htable_move_check_setup(move);
 }
 
-static void
-require_argument(FunctionCallInfo fcinfo, int position, const char *name)
-{
-	if (PG_ARGISNULL(position))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", name)));
-}
-
 /*
  * SQL function htable_move(local_table, server, table_name, key, drop_indexes): turns a local table into a
  * foreign table, and moves its rows to HBase.
@@ -481,9 +474,9 @@ htable_move(PG_FUNCTION_ARGS)
 	const char *server_name;
 	char	   *table_name;
 
-	require_argument(fcinfo, 0, "local_table");
-	require_argument(fcinfo, 1, "server");
-	require_argument(fcinfo, 4, "drop_indexes");
+	htable_require_argument(fcinfo, 0, "local_table");
+	htable_require_argument(fcinfo, 1, "server");
+	htable_require_argument(fcinfo, 4, "drop_indexes");
 	server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move()", AccessExclusiveLock);
 	move->drops_indexes = PG_GETARG_BOOL(4);

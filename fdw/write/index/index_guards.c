@@ -143,8 +143,9 @@ htable_is_writable(Oid relid)
 {
 	const HtableTableOptions *options;
 
-	if (!htable_has_relation(relid) || (options = htable_table_options(relid)) == NULL)
+	if (!htable_has_relation(relid))
 		return false;
+	options = htable_table_options(relid);
 	return options->updatable && options->can->writes && options->as_of == NULL && !options->raw;
 }
 
