@@ -172,6 +172,26 @@ land("priced/$_", 7 => $_) for 1, 2;
 is(load("INSERT INTO priced SELECT id, n FROM arrived $set excluded.n") . ' ' . rows('priced'), '2,2 7,2',
 	'a file is tried again if another table\'s file has changed under its trigger');
 
+scene(qw(growing local));
+land("growing/$_", $_ => $_) for 1 .. 3;
+my $growing_file = $lake->directory . '/growing/2';
+chmod 0666, $growing_file;
+$db->do(<<"SQL");
+CREATE SEQUENCE growths;
+CREATE FUNCTION grow_file() RETURNS trigger LANGUAGE plpgsql AS \$\$
+BEGIN
+    IF nextval('growths') = 1 THEN
+        COPY (SELECT '{"id": 4, "n": 4}') TO PROGRAM 'cat >> $growing_file';
+    END IF;
+    RETURN NEW;
+END\$\$;
+CREATE TRIGGER grow_file BEFORE INSERT ON growing FOR EACH ROW EXECUTE FUNCTION grow_file()
+SQL
+my $growing = "INSERT INTO growing SELECT id, n FROM arrived $set excluded.n";
+is(load($growing) . ' ' . rows('growing'), 'SQLSTATE 22000 1,1; 3,3',
+	'later files do not wait for one that has changed since its listing');
+is(load($growing) . ' ' . rows('growing'), '1,2 1,1; 2,2; 3,3; 4,4', '... which the next call loads');
+
 scene(qw(mixed shared), ", insert_mode 'upsert'");
 $db->do('CREATE TABLE both_kinds (id int, n int) PARTITION BY RANGE (id);'
 	. ' CREATE TABLE local_part PARTITION OF both_kinds FOR VALUES FROM (100) TO (200);'
