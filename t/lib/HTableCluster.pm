@@ -80,6 +80,12 @@ sub start_part_begin
 	push @{ $self->{starting} }, [ $part, $pid ];
 }
 
+sub is_starting
+{
+	my ($self, $part) = @_;
+	return scalar grep { $_->[0] eq $part } @{ $self->{starting} };
+}
+
 # Waits for all parts that are starting.
 sub start_wait
 {
@@ -105,8 +111,7 @@ sub start_part
 sub revive_begin
 {
 	my ($self) = @_;
-	my %starting = map { $_->[0] => 1 } @{ $self->{starting} };
-	my @ended = grep { !$starting{$_} } map { /^(\w+): stopped/ ? $1 : () } `$self->{program} cluster status`;
+	my @ended = grep { !$self->is_starting($_) } map { /^(\w+): stopped/ ? $1 : () } `$self->{program} cluster status`;
 	$self->start_part_begin($_) for @ended;
 	return scalar @ended;
 }
@@ -142,10 +147,11 @@ sub faults
 {
 	my ($self, @words) = @_;
 	print { $self->{faults_in} } join("\t", @words), "\n";
-	# If ZooKeeper has given up all region servers, no response comes until they are started again.
+	# If ZooKeeper has given up all region servers or masters, no response comes until they are started again.
 	until (IO::Select->new($self->{faults_out})->can_read(30))
 	{
-		$self->revive_begin if `$self->{program} cluster status` !~ /^rs\d+: running/m;
+		my $status = `$self->{program} cluster status`;
+		$self->revive_begin if grep { $status !~ /^$_\d+: running/m } qw(rs master);
 	}
 	my $line = readline $self->{faults_out};
 	defined $line or die "HTool faults ended early\n";

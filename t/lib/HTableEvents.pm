@@ -106,12 +106,13 @@ sub _kill_master
 	my $part = $cluster->part_at($old);
 	$cluster->kill_part($part);
 	my $limit = ms() + TAKE_OVER_MS;
-	while ($cluster->faults('master') eq $old)
+	# If the other master has ended too, both are started again, and either may take over.
+	while ($cluster->faults('master') eq $old && !$cluster->is_starting($part))
 	{
 		die "no other master took over\n" if ms() > $limit;
 		sleep 0.2;
 	}
-	$cluster->start_part_begin($part);
+	$cluster->revive_begin;
 }
 
 sub _restart_zookeeper
