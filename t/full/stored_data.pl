@@ -515,6 +515,15 @@ for my $version (qw(1.7 1.11))
 		"a session of $version that locks no row keeps the new library out, too");
 }
 
+subtest 'a session of 1.11 that tracks no calls keeps the new library out once it locks a row' => sub {
+	begin_with('1.11');
+	restart();
+	$pg->run("SET htable_fdw.track_calls = off; $lock");
+	my $new = session_of($current);
+	update_extension();
+	like(state_of($new, $lock) . $new->errstr, qr/^55000.*Restart PostgreSQL/s, 'the new library refuses');
+};
+
 subtest 'sessions find the shared row locks without their files' => sub {
 	restart();
 	$pg->run($lock);
