@@ -17,7 +17,6 @@ import org.apache.hadoop.hbase.client.SnapshotDescription;
 final class Leftovers {
     private final Connection connection;
     private final Pattern prefix;
-    private final List<String> snapshots = new ArrayList<>();
     private final List<TableName> tables = new ArrayList<>();
     private final List<String> namespaces = new ArrayList<>();
 
@@ -25,11 +24,6 @@ final class Leftovers {
         this.connection = connection;
         prefix = Pattern.compile(pattern);
         Admin admin = connection.getAdmin();
-        for (SnapshotDescription snapshot : admin.listSnapshots()) {
-            if (matches(snapshot.getName()) || matches(snapshot.getTableName())) {
-                snapshots.add(snapshot.getName());
-            }
-        }
         for (TableName table : admin.listTableNames()) {
             if (matches(table)) {
                 tables.add(table);
@@ -50,8 +44,24 @@ final class Leftovers {
         return matches(table.getNamespaceAsString()) || matches(table.getQualifierAsString());
     }
 
-    void print(PrintStream out) {
-        snapshots.forEach(name -> out.println("snapshot " + name));
+    private List<String> snapshots() throws IOException {
+        List<String> names = new ArrayList<>();
+        for (SnapshotDescription snapshot : connection.getAdmin().listSnapshots()) {
+            if (matches(snapshot.getName()) || matches(snapshot.getTableName())) {
+                names.add(snapshot.getName());
+            }
+        }
+        return names;
+    }
+
+    private void dropSnapshots() throws IOException {
+        for (String snapshot : snapshots()) {
+            connection.getAdmin().deleteSnapshot(snapshot);
+        }
+    }
+
+    void print(PrintStream out) throws IOException {
+        snapshots().forEach(name -> out.println("snapshot " + name));
         tables.forEach(name -> out.println("table " + name));
         namespaces.forEach(name -> out.println("namespace " + name));
     }
@@ -59,9 +69,7 @@ final class Leftovers {
     /** A snapshot's table is dropped after it, so that HBase need not keep its files. */
     void drop(Together together) throws Exception {
         Admin admin = connection.getAdmin();
-        for (String snapshot : snapshots) {
-            admin.deleteSnapshot(snapshot);
-        }
+        dropSnapshots();
         for (TableName table : tables) {
             together.begin(table, () -> {
                 new Tables(connection.getAdmin(), connection).drop(table);
@@ -69,6 +77,8 @@ final class Leftovers {
             });
         }
         together.end();
+        // HBase completes the snapshot of a client that has stopped, and lists it only then.
+        dropSnapshots();
         for (String namespace : namespaces) {
             admin.deleteNamespace(namespace);
         }
