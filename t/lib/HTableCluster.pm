@@ -86,14 +86,18 @@ sub is_starting
 	return scalar grep { $_->[0] eq $part } @{ $self->{starting} };
 }
 
-# Waits for all parts that are starting.
+# Waits for all parts that are starting.  With WNOHANG, it only forgets those that have started.
 sub start_wait
 {
-	my ($self) = @_;
+	my ($self, $flags) = @_;
 	for (splice @{ $self->{starting} })
 	{
 		my ($part, $pid) = @$_;
-		waitpid $pid, 0;
+		if (waitpid($pid, $flags // 0) == 0)
+		{
+			push @{ $self->{starting} }, $_;
+			next;
+		}
 		die "$part did not start\n" if $? != 0;
 	}
 }
@@ -116,12 +120,15 @@ sub revive_begin
 	return scalar @ended;
 }
 
+# Waits until all parts run.  A master's start waits for a region server, which may end meanwhile.
 sub revive
 {
 	my ($self) = @_;
-	$self->start_wait;
-	$self->revive_begin;
-	$self->start_wait;
+	while ($self->revive_begin || @{ $self->{starting} })
+	{
+		sleep 1;
+		$self->start_wait(POSIX::WNOHANG);
+	}
 }
 
 # ---- HTool faults ----

@@ -72,7 +72,7 @@ sub _get_ready
 	my ($self, $kind) = @_;
 	my $cluster = $self->{cluster};
 	# there may be none left that serves
-	$cluster->start_wait if $cluster->revive_begin;
+	$cluster->revive if $cluster->revive_begin;
 	return if $kind !~ /^(?:server|crowd|master)$/;
 	$cluster->revive;
 	return if $kind eq 'master';
