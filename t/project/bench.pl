@@ -93,8 +93,8 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 	is(Bench::Report::markdown(decode_json(text_of("$_.json"))), text_of("$_.md"), "$_.md shows the recorded figures")
 		for qw(latest copy/latest);
 	my @reports = map { decode_json(text_of("$_.json")) } qw(latest copy/latest);
-	my @sources = (text_of('../../README.md'), @reports, text_of('layouts.md'));
-	is(Bench::Headlines::readme(@sources), $sources[0], '... and so does the README');
+	my ($readme, $layouts, $scale_out) = map { text_of($_) } qw(../../README.md layouts.md scale-out.md);
+	is(Bench::Headlines::readme($readme, @reports, $layouts, $scale_out), $readme, '... and so does the README');
 
 	# These pages check only the figures that are listed, so a renamed row would lose its limit unnoticed.
 	my %is_measured;
@@ -106,9 +106,8 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 	my @listed = grep { /, (?:loopback|proxy)$/ } keys %Bench::Limits::LIMIT, keys %Bench::Limits::GOAL;
 	is(join('; ', grep { !$is_measured{$_} } @listed), '', 'each limit and goal of these pages names a figure');
 
-	my $layouts = $sources[-1];
 	my $headlines = sub {
-		eval { Bench::Headlines::readme("<!-- bench/publish -->\n<!-- end -->\n", @reports, $_[0]) } // $@;
+		eval { Bench::Headlines::readme("<!-- bench/publish -->\n<!-- end -->\n", @reports, $_[0], $scale_out) } // $@;
 	};
 	my $cells = qr/^\| 5000 point queries \K.*/m;
 	like($headlines->($layouts =~ s{$cells}{| 1 | 2 | 3 | 4 | 5 |}r), qr/by key, ms \| 1 \| 3 \|$/m,

@@ -1,4 +1,4 @@
-# Headlines.pm - the table of elapsed times in the project's README, from the recorded results.
+# Headlines.pm - the tables of figures in the project's README, from the recorded results.
 package Bench::Headlines;
 use strict;
 use warnings;
@@ -69,16 +69,25 @@ sub moved_table
 		map { moved_row($layouts, @$_) } pairs @MOVED);
 }
 
-# Returns the README with the figures of $report and $copy (each a latest.json, decoded), and of the text of layouts.md.
+sub load_table
+{
+	my ($scale_out) = @_;
+	my ($table) = $scale_out =~ /^(\| load on \d+ simulated servers \|.*)/ms or die "the results lack the load\n";
+	return "$table\n";
+}
+
+# Returns the README with the figures of $report and $copy (each a latest.json, decoded), and of the texts of
+# layouts.md and scale-out.md.
 sub readme
 {
-	my ($readme, $report, $copy, $layouts) = @_;
+	my ($readme, $report, $copy, $layouts, $scale_out) = @_;
 	my $hardware = "$report->{setting}{cores} cores ($report->{setting}{processor})";
 	die "the results were not all measured on $hardware\n"
 		if $layouts !~ / \Q$hardware\E/ || grep { $copy->{setting}{$_} ne $report->{setting}{$_} } qw(cores processor);
 	my $figures = "Clients and servers shared $hardware.\n\n" . moved_table($layouts)
 		. Bench::Report::table([ 'cached cells, ms', 'htable_fdw', 'Java, one thread', 'Phoenix' ],
-			map { cached_row($_->[0] =~ /^COPY/ ? $copy : $report, @$_) } pairs @CACHED);
+			map { cached_row($_->[0] =~ /^COPY/ ? $copy : $report, @$_) } pairs @CACHED)
+		. load_table($scale_out);
 	$readme =~ s{^<!-- bench/publish -->\n\K.*?(?=^<!-- end -->$)}{$figures}ms
 		or die "the README has no place for the figures\n";
 	return $readme;
